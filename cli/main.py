@@ -1,19 +1,26 @@
-"""The command line: which commands there are, and how its words are read.
+"""Register the commands and dispatch the command line.
 
-What they take is in the modules called `…_command` and `…_commands`, of which only that of the command that runs is
-imported. Each command imports what it needs when it runs, so that `--help`, `--version` and shell completion answer at
-once.
+Each command imports its implementation when it runs, which keeps `--help`, `--version` and shell completion fast.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import click
 
+from lockwarden.cli import (
+    about_commands,
+    auditing_commands,
+    check_command,
+    module_commands,
+    package_commands,
+    registry_commands,
+    reviewing_commands,
+    writing_commands,
+)
 from lockwarden.cli.exit_handling import run_command
-from lockwarden.cli.late_commands import LateCommands, Make, probably_meant
 from lockwarden.cli.option_declarations import color_option
 from lockwarden.cli.process_tuning import collect_rarely, do_without_absent_modules
 from lockwarden.core import __version__
@@ -52,22 +59,20 @@ class _PathOrCommand(click.Group):
         late = next((word for word in args[1:] if word in self.commands), "") if first.startswith("-") else ""
         if late:
             raise click.UsageError(f"options stand after the command: lockwarden {late} {first}", ctx)
-        if not ctx.resilient_parsing and (meant := probably_meant(first, self.commands)):
+        if not ctx.resilient_parsing and (meant := about_commands.probably_meant(first, self.commands)):
             raise click.UsageError(f"there is neither a command nor a path “{first}”; did you mean {meant}?", ctx)
-        from lockwarden.cli.reviewing_commands import review_
-
-        return "", review_, args
+        return "", reviewing_commands.review_, args
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """The examples, the commands, and the options of the review, which stands for itself."""
-        from lockwarden.cli.reviewing_commands import review_
-
         with formatter.section("Examples"):
             formatter.write_dl(EXAMPLES)
         self.format_commands(ctx, formatter)
         own = [each for each in self.get_params(ctx) if "--version" in each.opts]
         options = [
-            each for each in (*review_.params, *own, self.get_help_option(ctx)) if isinstance(each, click.Option)
+            each
+            for each in (*reviewing_commands.review_.params, *own, self.get_help_option(ctx))
+            if isinstance(each, click.Option)
         ]
         told = [each.get_help_record(ctx) for each in options]
         with formatter.section("Options of the review"):
@@ -94,65 +99,31 @@ def lockwarden() -> None:
     """
 
 
-def _about() -> tuple[click.Command, ...]:
-    from lockwarden.cli import about_commands as its
-
-    return its.completion, its.config, its.help_, its.settings
-
-
-def _auditing() -> tuple[click.Command, ...]:
-    from lockwarden.cli import auditing_commands as its
-
-    return its.bundle, its.compare_registries, its.keys, its.organisation
-
-
-def _checking() -> tuple[click.Command, ...]:
-    from lockwarden.cli.check_command import check
-
-    return (check,)
-
-
-def _modules() -> tuple[click.Command, ...]:
-    from lockwarden.cli import module_commands as its
-
-    return its.get, its.modules
-
-
-def _packages() -> tuple[click.Command, ...]:
-    from lockwarden.cli import package_commands as its
-
-    return its.cache, its.hash_, its.package_diff
-
-
-def _registries() -> tuple[click.Command, ...]:
-    from lockwarden.cli import registry_commands as its
-
-    return (its.registry,)
-
-
-def _reviewing() -> tuple[click.Command, ...]:
-    from lockwarden.cli import reviewing_commands as its
-
-    return its.demo, its.serve
-
-
-def _writing() -> tuple[click.Command, ...]:
-    from lockwarden.cli import writing_commands as its
-
-    return its.approve_sign, its.init, its.lock, its.resolve
-
-
-_COMMANDS: Final[Mapping[Make, tuple[str, ...]]] = {
-    _about: ("completion", "config", "help", "settings"),
-    _auditing: ("bundle", "compare-registries", "keys", "organisation"),
-    _checking: ("check",),
-    _modules: ("get", "modules"),
-    _packages: ("cache", "hash", "package-diff"),
-    _registries: ("registry",),
-    _reviewing: ("demo", "serve"),
-    _writing: ("approve-sign", "init", "lock", "resolve"),
-}
-lockwarden.commands = LateCommands(_COMMANDS, finished=color_option)
+for _command in (
+    about_commands.completion,
+    about_commands.config,
+    about_commands.help_,
+    about_commands.settings,
+    auditing_commands.bundle,
+    auditing_commands.compare_registries,
+    auditing_commands.keys,
+    auditing_commands.organisation,
+    check_command.check,
+    module_commands.get,
+    module_commands.modules,
+    package_commands.cache,
+    package_commands.hash_,
+    package_commands.package_diff,
+    registry_commands.registry,
+    reviewing_commands.demo,
+    reviewing_commands.serve,
+    writing_commands.approve_sign,
+    writing_commands.init,
+    writing_commands.lock,
+    writing_commands.resolve,
+):
+    lockwarden.add_command(_command)
+color_option(lockwarden.commands.values())
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

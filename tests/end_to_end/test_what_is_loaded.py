@@ -34,8 +34,7 @@ CODE = (
     "print('loaded', *{name.partition('.')[0] for name in names}, *own)"
 )
 OF_OTHER_COMMANDS = {
-    f"lockwarden.cli.{each}_commands"
-    for each in ("about", "auditing", "module", "package", "registry", "reviewing", "writing")
+    f"lockwarden.cli.{name}" for name in ("bundle", "config", "hash", "lock", "modules", "registry", "review")
 }
 OPENING = "import sys, lockwarden.cli.look, lockwarden.cli.review, lockwarden.cli.review_setup, lockwarden.tui.app; "
 OF_OTHER_SCREENS = {
