@@ -7,7 +7,7 @@ from msgspec import Struct
 from lockwarden.core.engine.network import opened_network
 from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.runtime import Runtime
-from lockwarden.core.module_packages.oci_packages import ResolvedPackage, UnpackedPackage
+from lockwarden.core.module_packages.oci_packages import OciPackages, ResolvedPackage, UnpackedPackage
 from lockwarden.core.module_packages.placing import module_folder, staging
 from lockwarden.core.modules.oci_sources import OciModuleSource, oci_source
 from lockwarden.core.modules.sources import Getter, RemoteSource, parse_module_source
@@ -55,7 +55,7 @@ async def get_module(source: OciModuleSource, folder: str, options: AuditOptions
         PackageStore(cache, key=key, now=lambda: runtime.now().timestamp()) as store,
         opened_network(options, runtime, store, runtime.report) as network,
     ):
-        packages = network.module_packages()
+        packages = OciPackages(network.oci_registries, store)
         resolved = await packages.resolve(source)
         package = await packages.unpack(resolved, tree.folder)
         subdirectory = module_folder(tree.folder, source.subdirectory)

@@ -12,7 +12,9 @@ from lockwarden.core.engine.network import opened_network
 from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.module_packages.git_remotes import GitRemotes
-from lockwarden.core.module_packages.meanings import Meant
+from lockwarden.core.module_packages.meanings import Meant, ModuleMeanings
+from lockwarden.core.module_packages.module_registries import ModuleRegistries
+from lockwarden.core.module_packages.oci_packages import OciPackages
 from lockwarden.core.modules.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.oci_sources import OciModuleSource
 from lockwarden.core.modules.pinning import Pinning
@@ -30,6 +32,7 @@ from lockwarden.core.modules.resolution import (
 )
 from lockwarden.core.modules.sources import Getter, ModuleSource, RegistryModuleSource, RemoteSource
 from lockwarden.core.store.packages import PackageStore
+from lockwarden.core.values.clients import Client
 
 MAX_ASKED: Final = 500
 """Sources that are asked for in one run."""
@@ -129,7 +132,9 @@ async def _asked(
         opened_network(options, runtime, store, runtime.report) as network,
         asyncio.TaskGroup() as group,
     ):
-        meanings = network.module_meanings(remotes)
+        packages = OciPackages(network.oci_registries, store)
+        registries = ModuleRegistries(network.http, network.services(Client.OPENTOFU))
+        meanings = ModuleMeanings(network.http, store, packages, registries, None if options.offline else remotes)
 
         async def ask(question: ModuleQuestion) -> None:
             async with slots:

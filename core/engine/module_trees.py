@@ -15,6 +15,8 @@ from lockwarden.core.engine.network import Network, opened_network
 from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.module_packages.git_packages import GitPackages
+from lockwarden.core.module_packages.meanings import digest_of_archive
+from lockwarden.core.module_packages.oci_packages import OciPackages
 from lockwarden.core.module_packages.placing import module_folder
 from lockwarden.core.module_packages.trees import tree_in
 from lockwarden.core.modules.listing import ListedCall, ModuleListing
@@ -110,12 +112,12 @@ class PackageTrees:
         self, package: OciModuleSource | ArchiveUrl, revision: str, folder: Path
     ) -> Unresolved | None:
         if isinstance(package, OciModuleSource):
-            packages = self._network.module_packages()
+            packages = OciPackages(self._network.oci_registries, self._store)
             exact = OciModuleSource(repository=package.repository, digest=Digest.parse(revision))
             await packages.unpack(await packages.resolve(exact), folder)
             return None
         wanted = zh_of_digest(bytes.fromhex(Digest.parse(revision).value))
-        digest = await self._network.digest_of_archive(package, wanted=wanted)
+        digest = await digest_of_archive(self._network.http, self._store, package, wanted=wanted)
         if digest != revision:
             return Unresolved(reason=f"the archive is {digest} now, and {revision} cannot be had any more", hint=_LOOK)
         if await self._store.unpack(wanted, folder, kind=package.kind) is None:

@@ -33,12 +33,7 @@ from lockwarden.core.values.urls import host_of
 
 if TYPE_CHECKING:
     from lockwarden.core.engine.runtime import Runtime
-    from lockwarden.core.module_packages.git_remotes import GitRemotes
-    from lockwarden.core.module_packages.meanings import ModuleMeanings
-    from lockwarden.core.module_packages.oci_packages import OciPackages
-    from lockwarden.core.modules.resolution import ArchiveUrl
     from lockwarden.core.oci.registry import Registries
-    from lockwarden.core.values.hashes import Hash
     from lockwarden.core.values.oci_references import OciRepository
     from lockwarden.core.values.oci_templates import RepositoryNames
 
@@ -51,7 +46,7 @@ class Network:
     def __init__(self, *, options: AuditOptions, runtime: Runtime, http: HttpClient, store: PackageStore) -> None:
         self._options = options
         self._place = runtime
-        self._http = http
+        self.http = http
         self._store = store
         self._verifiers: dict[Client, SignatureVerifier] = {}
 
@@ -63,10 +58,10 @@ class Network:
             self._verifier_for(settings.client),
             settings,
             id=ref.id,
-            services=self._services(settings.client),
+            services=self.services(settings.client),
             probes=self._probes,
         )
-        return TellsTokens(source, lambda address: self._http.token_hosts(address.hostname.ascii))
+        return TellsTokens(source, lambda address: self.http.token_hosts(address.hostname.ascii))
 
     def network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
         """A network mirror."""
@@ -85,67 +80,44 @@ class Network:
 
             return OfflineSource(ref, why="its URL cannot be used", hint="correct the URL in the configuration")
         host = host_of(httpx.URL(url))
-        return TellsTokens(source, lambda _: self._http.token_hosts(host))
+        return TellsTokens(source, lambda _: self.http.token_hosts(host))
 
     def oci_mirror(self, ref: SourceRef, names: RepositoryNames, settings: ClientSettings) -> Source:
         """A mirror in an OCI registry."""
         from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 
-        return OciMirrorSource(self._registries, self._store, names, settings, id=ref.id)
-
-    def module_meanings(self, remotes: GitRemotes) -> ModuleMeanings:
-        """What knows what the sources of modules mean today."""
-        from lockwarden.core.module_packages.meanings import ModuleMeanings
-        from lockwarden.core.module_packages.module_registries import ModuleRegistries
-
-        registries = ModuleRegistries(self._http, self._services(Client.OPENTOFU))
-        packages, offline = self.module_packages(), self._options.offline
-        return ModuleMeanings(self._http, self._store, packages, registries, None if offline else remotes)
-
-    async def digest_of_archive(self, archive: ArchiveUrl, *, wanted: Hash | None = None) -> str:
-        """What the archive of a module is today; the one that is `wanted` stays in the store.
-
-        Raises as `module_packages.archives` does.
-        """
-        from lockwarden.core.module_packages.meanings import digest_of_archive
-
-        return await digest_of_archive(self._http, self._store, archive, wanted=wanted)
-
-    def module_packages(self) -> OciPackages:
-        """The module packages in OCI registries."""
-        from lockwarden.core.module_packages.oci_packages import OciPackages
-
-        return OciPackages(self._registries, self._store)
+        return OciMirrorSource(self.oci_registries, self._store, names, settings, id=ref.id)
 
     async def repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
         """The repositories that a template could lead to. Raises as `fitting_repositories` does."""
         from lockwarden.core.oci.catalog import fitting_repositories
 
-        return await fitting_repositories(self._registries, names)
+        return await fitting_repositories(self.oci_registries, names)
 
     def _http_for(self, method: Method | None) -> HttpClient:
         retries = method.download_retry_count if isinstance(method, Direct | NetworkMirror) else None
-        return self._http if retries is None else self._http.with_package_retries(within(retries))
+        return self.http if retries is None else self.http.with_package_retries(within(retries))
 
-    def _services(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
+    def services(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
+        """Return the service URLs that override service discovery, by host."""
         if self._place.evidence is not None:
             return self._place.evidence.replayer.plan.services_to(client)
         configured = self._place.configured
         return {} if configured is None else configured.services(client)
 
     @cached_property
-    def _registries(self) -> Registries:
+    def oci_registries(self) -> Registries:
         """All OCI registries of this runner, so that a token is asked for once."""
         from lockwarden.core.oci.registry import Registries, RegistryRules
 
         options = self._options
         rules = RegistryRules(plain_http_hosts=options.insecure_hosts, token_hosts=options.token_hosts)
-        return Registries(self._http, self._place.oci_credentials, rules=rules)
+        return Registries(self.http, self._place.oci_credentials, rules=rules)
 
     @cached_property
     def _probes(self) -> Probes:
         """What is asked to tell one protocol from the other, so that no host is asked twice."""
-        return Probes(self._http)
+        return Probes(self.http)
 
     def _verifier_for(self, client: Client) -> SignatureVerifier:
         if client not in self._verifiers:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Protocol
 
 import msgspec
 from msgspec import Struct
@@ -23,7 +23,6 @@ from lockwarden.core.engine.approvals_files import (
 from lockwarden.core.engine.client_lock_files import as_client_reads
 from lockwarden.core.engine.judged_approvals import approvals_on_disk
 from lockwarden.core.engine.policy_files import FoundPolicy, find_policy, load_policy, named_policy
-from lockwarden.core.engine.seen_releases import SeenReleases
 from lockwarden.core.engine.standards_on_disk import StandardsOnDisk, on_disk
 from lockwarden.core.git.places import folder_with_git
 from lockwarden.core.lockfile.model import LockFile
@@ -31,8 +30,10 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.document_verdicts import DocumentVerdict
 from lockwarden.core.review.lock_file_names import name_problems
+from lockwarden.core.review.locked_elsewhere import LockedElsewhere
 from lockwarden.core.review.standards import NOWHERE, Standards
 from lockwarden.core.system.own_files import save_own_file, upwards
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import GitError
 
@@ -43,6 +44,13 @@ if TYPE_CHECKING:  # what only a base, or a repository, needs
     from lockwarden.core.engine.locked_before import KnownHistories
     from lockwarden.core.git.model import PastRevision, Suggestion
     from lockwarden.core.git.repository import Repository
+
+
+class ReleaseHistory(Protocol):
+    """The releases that earlier runs recorded."""
+
+    def of(self, lock_file: LockFile) -> Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]:
+        """Return the matching releases of each provider that locks a hash of another version."""
 
 
 class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
@@ -65,7 +73,7 @@ class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
     """By the folder upwards that has a `.git`."""
     _policies: dict[FoundPolicy, Policy] = msgspec.field(default_factory=dict)
     """By the place of the file and its bytes."""
-    seen: SeenReleases | None = None
+    seen: ReleaseHistory | None = None
     """What earlier runs saw; None where nothing is kept, or believed."""
 
     @cached_property
