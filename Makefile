@@ -113,7 +113,7 @@ problem-codes: $(VENV)/.installed ## make docs/problem-codes.md anew from the ta
 FUZZ_VENV := build/fuzz-venv
 RUNS ?= -1
 SECONDS ?= 60
-TARGETS ?= $(shell "$(PYTHON)" scripts/archive.py folders fuzz/corpus.tar.xz)
+TARGETS ?= $(shell "$(PYTHON)" scripts/archive.py folders fuzz/corpus.txt)
 
 $(FUZZ_VENV)/.installed: requirements/dev.txt requirements/fuzz.txt pyproject.toml
 	sh scripts/venv.sh "$(PYTHON)" $(FUZZ_VENV)

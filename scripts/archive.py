@@ -1,4 +1,4 @@
-"""Packs, lists and checks the archives of recorded files, tests/conformance/world.tar.xz and fuzz/corpus.tar.xz.
+"""Packs, lists and checks the archives of recorded files, tests/conformance/world.txt and fuzz/corpus.txt.
 
 archive.py list ARCHIVE              each file with its size
 archive.py folders ARCHIVE           the folders at the top

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import subprocess
 import sys
-import tarfile
 from pathlib import Path
 
 import pytest
 from servers.packed import contents, flaws, pack, packable, unpack, unpacked
 
 ROOT = Path(__file__).parents[2]
-ARCHIVES = ("tests/conformance/world.tar.xz", "fuzz/corpus.tar.xz")
+ARCHIVES = ("tests/conformance/world.txt", "fuzz/corpus.txt")
 
 
 def script(*words: str | Path) -> str:
@@ -27,7 +26,7 @@ def test_what_was_unpacked_is_packed_to_the_same_files(name: str, tmp_path: Path
     unpack(archive, folder)
     found = {path.relative_to(folder).as_posix(): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
     assert found == contents(archive)
-    again = tmp_path / "again.tar.xz"
+    again = tmp_path / "again.txt"
     script("pack", again, folder)
     assert flaws(again) == []
     assert packable(again) == packable(archive)
@@ -42,7 +41,7 @@ def test_the_same_files_are_the_same_archive(tmp_path: Path) -> None:
 
 
 def test_an_input_is_added_and_listed(tmp_path: Path) -> None:
-    archive, file = tmp_path / "some.tar.xz", tmp_path / "new"
+    archive, file = tmp_path / "some.txt", tmp_path / "new"
     pack(archive, {"old": (0o644, b"1")})
     file.write_bytes(b"22")
     script("add", archive, "found", file)
@@ -50,18 +49,31 @@ def test_an_input_is_added_and_listed(tmp_path: Path) -> None:
     assert script("check", archive) == ""
 
 
-def test_what_is_packed_otherwise_is_a_flaw(tmp_path: Path) -> None:
-    archive = tmp_path / "some.tar.xz"
-    (tmp_path / "file").write_bytes(b"1")
-    with tarfile.open(archive, "w:xz") as opened:
-        opened.add(tmp_path / "file", "b")
-        opened.add(tmp_path / "file", "../a")
-    assert [flaw.partition(":")[0] for flaw in flaws(archive)] == [
-        "the names are not in order, or not different",
-        "b",
-        "../a",
-        "../a",
-    ]
+@pytest.mark.parametrize(
+    "text",
+    [
+        "file 644 b\n|\nfile 644 a\n|\n",
+        "file 644 a\n|\n" * 2,
+        "file 600 a\n|\n",
+        "file 644 ../a\n|\n",
+        "file 644 a\nx\n",
+    ],
+)
+def test_malformed_archive_is_not_unpacked(text: str, tmp_path: Path) -> None:
+    archive = tmp_path / "some.txt"
+    archive.write_text(text, encoding="ascii")
+    assert len(flaws(archive)) == 1
+    with pytest.raises(ValueError, match=archive.name):
+        unpack(archive, tmp_path / "out")
+    assert list(tmp_path.iterdir()) == [archive]
+
+
+@pytest.mark.parametrize("content", [b"", b"\n", bytes(range(256)), b"|\\n\\\nfile 644 b\r\n"])
+def test_any_content_round_trips_as_printable_text(content: bytes, tmp_path: Path) -> None:
+    archive, files = tmp_path / "some.txt", dict.fromkeys(("a", "z"), (0o644, content))
+    pack(archive, files)
+    assert packable(archive) == files
+    assert archive.read_bytes().decode("ascii").replace("\n", "").isprintable()
 
 
 def test_an_archive_is_unpacked_once_a_session() -> None:

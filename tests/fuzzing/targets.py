@@ -1,4 +1,4 @@
-"""Every reader of something from outside, by the name of its folder in `fuzz/corpus.tar.xz`."""
+"""Every reader of something from outside, by the name of its folder in `fuzz/corpus.txt`."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from fuzzing.urls import url
 
 Target = Callable[[bytes], None]
 
-CORPUS: Final = Path(__file__).parents[2] / "fuzz" / "corpus.tar.xz"
+CORPUS: Final = Path(__file__).parents[2] / "fuzz" / "corpus.txt"
 
 # A new reader of input from outside gets a function here and a folder of small inputs there.
 TARGETS: Final[Mapping[str, Target]] = MappingProxyType(

@@ -12,7 +12,7 @@ from servers.packed import unpacked
 
 RECORDINGS = Path(__file__).parent.parent / "conformance"
 """Where what the clients did over the world is."""
-WORLD = unpacked(RECORDINGS / "world.tar.xz")
+WORLD = unpacked(RECORDINGS / "world.txt")
 _JSON_PLACES = ("/.well-known/", "/v1/", "/mirror/")
 
 

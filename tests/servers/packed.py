@@ -1,13 +1,16 @@
-"""Many small recorded files as one archive: the same files give the same list, whoever packed them and when."""
+r"""Store many small test files in one text archive that a diff can show.
+
+Each file starts with a line `file MODE NAME`. Its content follows, split at newlines, with `|` before each part. A
+final newline therefore appears as a lone `|`. Backslashes and bytes outside printable ASCII use Python's escapes, such
+as `\\`, `\r` and `\xff`.
+"""
 
 from __future__ import annotations
 
 import atexit
 import fcntl
-import io
 import os
 import shutil
-import tarfile
 import tempfile
 from collections.abc import Mapping
 from pathlib import Path
@@ -19,46 +22,45 @@ _MODES: Final = (0o644, 0o755)
 
 
 def contents(archive: Path) -> dict[str, bytes]:
-    """Name → content of every file, in the order of their names."""
-    with tarfile.open(archive) as opened:
-        files = [member for member in opened if member.isreg()]
-        return {member.name: _content(opened, member) for member in sorted(files, key=lambda each: each.name)}
+    """Return the content of each file by name."""
+    return {name: content for name, (_, content) in packable(archive).items()}
 
 
 def pack(archive: Path, files: Mapping[str, tuple[int, bytes]]) -> None:
-    """Write an archive of these files (name → mode and content), of which only the owner's right to run one counts."""
-    with tarfile.open(archive, "w:xz", preset=9) as opened:
-        for name, (mode, content) in sorted(files.items()):
-            member = tarfile.TarInfo(name)
-            member.size, member.mode = len(content), _MODES[bool(mode & 0o100)]
-            opened.addfile(member, io.BytesIO(content))
+    """Write an archive, given mode and content by name. Like Git, it records only the owner's executable bit."""
+    archive.write_bytes(_serialize(files))
 
 
 def packable(archive: Path) -> dict[str, tuple[int, bytes]]:
-    """What `pack` would take to write the same again."""
-    with tarfile.open(archive) as opened:
-        return {each.name: (each.mode, _content(opened, each)) for each in opened if each.isreg()}
+    """Return the mode and content of each file by name."""
+    files = {}
+    for section in (b"\n" + archive.read_bytes()).split(b"\nfile ")[1:]:
+        header, *lines = section.splitlines()
+        mode, name = header.decode().split(" ", 1)
+        escaped = b"\n".join(line.removeprefix(b"|") for line in lines)
+        files[name] = int(mode, 8), escaped.decode("unicode_escape").encode("latin-1")
+    return files
 
 
 def flaws(archive: Path) -> list[str]:
-    """What `pack` would have written otherwise: order, times, owners, modes, or anything that is no file."""
-    with tarfile.open(archive) as opened:
-        members = opened.getmembers()
-    names = [each.name for each in members]
-    found = [] if names == sorted(set(names)) else ["the names are not in order, or not different"]
-    for each in members:
-        owner = (each.uid, each.gid, each.uname, each.gname, each.mtime)
-        if not each.isreg() or each.mode not in _MODES or owner != (0, 0, "", "", 0):
-            found.append(f"{each.name}: not a plain file without owner and time")
-        if each.name.startswith("/") or {"", ".", ".."} & set(each.name.split("/")):
-            found.append(f"{each.name}: leads elsewhere")
-    return found
+    """Report unsafe names, and any difference from what `pack` writes."""
+    files = packable(archive)
+    problems = [f"{name}: path traversal" for name in files if {"", ".", ".."} & set(name.split("/"))]
+    if archive.read_bytes().splitlines() != _serialize(files).splitlines():
+        problems.append("not in canonical format: check order, duplicates, modes and escapes")
+    return problems
 
 
 def unpack(archive: Path, folder: Path) -> None:
-    """Write every file below a folder that is there."""
-    with tarfile.open(archive) as opened:
-        opened.extractall(folder, filter="data")
+    """Extract every file into a directory. Raises ValueError if the archive has flaws."""
+    if problems := flaws(archive):
+        raise ValueError(f"{archive}: {problems[0]}")
+    for name, (mode, content) in packable(archive).items():
+        path = folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content)
+        path.chmod(mode)
+        os.utime(path, (0, 0))
 
 
 def begin_session() -> Path:
@@ -83,7 +85,9 @@ def unpacked(archive: Path) -> Path:
     return folder
 
 
-def _content(opened: tarfile.TarFile, member: tarfile.TarInfo) -> bytes:
-    file = opened.extractfile(member)
-    assert file is not None
-    return file.read()
+def _serialize(files: Mapping[str, tuple[int, bytes]]) -> bytes:
+    lines = []
+    for name, (mode, content) in sorted(files.items()):
+        lines.append(f"file {_MODES[bool(mode & 0o100)]:o} {name}".encode())
+        lines.extend(b"|" + line.decode("latin-1").encode("unicode_escape") for line in content.split(b"\n"))
+    return b"\n".join(lines) + b"\n"
