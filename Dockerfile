@@ -5,9 +5,10 @@ FROM ${PYTHON} AS build
 WORKDIR /src
 COPY requirements/run.txt requirements/run.txt
 RUN python -I -m venv /opt/lockwarden \
-  && /opt/lockwarden/bin/python -I -m pip install --no-cache-dir --require-hashes --only-binary :all: --requirement requirements/run.txt
+  && /opt/lockwarden/bin/python -I -m pip install --no-cache-dir --no-deps --require-hashes --only-binary :all: --requirement requirements/run.txt
 COPY . .
-RUN /opt/lockwarden/bin/python -I -m pip install --no-cache-dir --no-deps --no-build-isolation .
+RUN /opt/lockwarden/bin/python -I -m pip install --no-cache-dir --no-deps --no-build-isolation . \
+  && /opt/lockwarden/bin/python -I -m pip check
 
 FROM ${PYTHON}
 # Their versions are the distribution's, which mends them.

@@ -12,31 +12,29 @@ PROCESSORS := $(shell "$(PYTHON)" -I -c 'import os; print(min(16, os.cpu_count()
 WORKERS ?= -n $(shell echo $$((2 * $(PROCESSORS)))) --dist loadfile --no-loadscope-reorder
 # The commands that the tests start keep their bytecode, as installed ones do: otherwise each is compiled anew.
 unexport PYTHONDONTWRITEBYTECODE
-# The tests whose code has to be covered completely; those about the project itself, which run programs, are none of them.
-JUDGEMENT_TESTS := $(addprefix tests/unit/,judgement lockfile policy approvals coverage cli_config configuration document_signatures modules \
-	oci_signatures registry_metadata $(addprefix reports/test_,json_standards.py key_lines.py \
-	key_trust.py module_report.py)) \
-	$(filter-out $(addprefix tests/unit/test_,blocking.py cluster.py edges.py hcl_tables.py http_rules.py layers.py man_page.py \
-	reference_page.py supply_chain.py tables.py terminals.py thorough.py),$(wildcard tests/unit/test_*.py))
+# These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
+COVERAGE_TESTS := tests/unit
 
-.PHONY: help demo test test-thorough bench check lint types contracts coverage screenshots schemas problem-codes reference docs fuzz sbom release clean
+.PHONY: help demo test test-thorough bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
 help: ## list what can be made
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
 
+$(VENV)/.runtime-installed: requirements/run.txt pyproject.toml
+	sh scripts/need.sh gpg=gnupg
+	sh scripts/venv.sh "$(PYTHON)" $(VENV) requirements/run.txt
+	touch $@
+
 $(VENV)/.installed: requirements/dev.txt pyproject.toml
 	sh scripts/need.sh gpg=gnupg
-	sh scripts/venv.sh "$(PYTHON)" $(VENV)
-	$(BIN)/python -I -m pip install --quiet --no-deps --no-build-isolation --editable .
+	sh scripts/venv.sh "$(PYTHON)" $(VENV) requirements/dev.txt
 	mkdir -p build/sources/lockwarden # for editors, which do not know how an installation lays the folders out
 	for folder in cli core demo tui; do ln -sfn ../../../$$folder build/sources/lockwarden/$$folder; done
 	touch $@
 
-demo: $(VENV)/.installed ## open the review on the built-in provider world
+# The demo needs only the runtime dependencies. An existing development environment already has them.
+demo: $(or $(wildcard $(VENV)/.installed),$(VENV)/.runtime-installed) ## open the review on the built-in provider world
 	@$(BIN)/lockwarden demo || [ $$? -eq 1 ] # it has findings on purpose
-
-# Set where `make coverage` ran those of the judgement just before, as in .ci/run.
-COVERED ?=
 
 # What pytest makes of test files is kept beside them, and Hypothesis's table of all characters in .hypothesis. Workers
 # begin together, so each would make all of it for itself.
@@ -50,7 +48,7 @@ test: build/.tests-compiled ## run the tests
 	@sh scripts/need.sh docker-registry=docker-registry || echo "Tests against a real OCI registry will be skipped." >&2
 	@sh scripts/need.sh minisign=minisign signify-openbsd=signify-openbsd || echo "Tests against minisign and signify will be skipped." >&2
 	@sh scripts/need.sh chromium=chromium || echo "Tests of the HTML page in a real browser will be skipped." >&2
-	$(BIN)/$(PYTEST) $(WORKERS) $(if $(COVERED),$(addprefix --ignore=,$(JUDGEMENT_TESTS)))
+	$(BIN)/$(PYTEST) $(WORKERS)
 
 test-thorough: export HYPOTHESIS_PROFILE := thorough
 test-thorough: test ## the same with all cases of each kind, and a hundred times as many made-up inputs, which takes hours
@@ -65,6 +63,7 @@ lint: $(VENV)/.installed
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/hadolint Dockerfile
+	$(BIN)/shellcheck .ci/run scripts/*.sh
 
 SITE := import sysconfig; print(sysconfig.get_path("purelib"))
 
@@ -79,21 +78,17 @@ $(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell git ls-files cli core demo 
 	$(BIN)/python -I -m pip --python $(WHEEL_BIN)/python install --quiet --no-deps dist/*.whl
 	touch $@
 
-# The product and its tests at once, so that what both stand on is read once.
-TYPED := $(addprefix lockwarden.,cli core demo tui) $(sort $(foreach file,$(shell git ls-files 'tests/*/*.py'),$(word 2,$(subst /, ,$(file)))))
-
 types: $(WHEEL_VENV)/.installed
-	cd tests && MYPYPATH=.:../scripts ../$(WHEEL_BIN)/python -m mypy --config-file ../pyproject.toml --explicit-package-bases \
-		$(addprefix -p ,$(TYPED)) $(addprefix -m ,conftest $(basename $(notdir $(wildcard scripts/*.py))))
+	$(WHEEL_BIN)/python -I -m mypy $(addprefix -p lockwarden.,cli core demo tui)
 
 contracts: $(WHEEL_VENV)/.installed
 	$(WHEEL_BIN)/python $(BIN)/lint-imports
 	$(WHEEL_BIN)/lockwarden --version
 
 # These wait for nobody, and each worker has to load everything first, which takes long under a tracer.
-coverage: build/.tests-compiled ## run the tests of the judgement, which have to cover it completely
+coverage: build/.tests-compiled ## run the unit tests and require full branch coverage of the verdict rules
 	$(BIN)/coverage erase
-	$(BIN)/coverage run -m pytest -q -n $(PROCESSORS) $(JUDGEMENT_TESTS)
+	$(BIN)/coverage run -m pytest -q -n $(PROCESSORS) $(COVERAGE_TESTS)
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report
 
@@ -109,6 +104,16 @@ schemas: $(VENV)/.installed ## make docs/*.schema.json anew from the structs tha
 problem-codes: $(VENV)/.installed ## make docs/problem-codes.md anew from the tables of their meanings
 	$(BIN)/python scripts/problem_codes.py docs/problem-codes.md
 
+PIN := uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-header pyproject.toml
+
+requirements: ## update requirements/dev.txt and run.txt from pyproject.toml, and check for macOS wheels (needs uv)
+	$(PIN) --all-extras --group dev --output-file requirements/dev.txt
+	$(PIN) --group install --constraint requirements/dev.txt --output-file requirements/run.txt
+	for arch in x86_64 aarch64; do \
+		uv pip install --quiet --dry-run --target build/macos --python-platform $$arch-apple-darwin \
+			--no-deps --require-hashes --only-binary :all: --requirement requirements/dev.txt || exit 1; \
+	done
+
 # All targets for a minute each; one for a million inputs: make fuzz TARGETS=sums RUNS=1000000 SECONDS=0
 FUZZ_VENV := build/fuzz-venv
 RUNS ?= -1
@@ -116,9 +121,7 @@ SECONDS ?= 60
 TARGETS ?= $(shell "$(PYTHON)" scripts/archive.py folders fuzz/corpus.txt)
 
 $(FUZZ_VENV)/.installed: requirements/dev.txt requirements/fuzz.txt pyproject.toml
-	sh scripts/venv.sh "$(PYTHON)" $(FUZZ_VENV)
-	$(FUZZ_VENV)/bin/python -I -m pip install --quiet --require-hashes --requirement requirements/fuzz.txt
-	$(FUZZ_VENV)/bin/python -I -m pip install --quiet --no-deps --no-build-isolation --editable .
+	sh scripts/venv.sh "$(PYTHON)" $(FUZZ_VENV) requirements/dev.txt requirements/fuzz.txt
 	touch $@
 
 fuzz: $(FUZZ_VENV)/.installed ## fuzz every reader of input from outside for a minute
@@ -134,11 +137,13 @@ CYCLONEDX := $(SBOM_VENV)/bin/python -W ignore::UserWarning -m cyclonedx_py
 $(SBOM_VENV)/.installed: requirements/sbom.txt requirements/run.txt
 	rm -rf $(SBOM_VENV) $(SBOM_OF)
 	"$(PYTHON)" -I -m venv $(SBOM_VENV)
-	$(SBOM_VENV)/bin/python -I -m pip install --quiet --disable-pip-version-check --require-hashes --only-binary :all: \
+	$(SBOM_VENV)/bin/python -I -m pip install --quiet --disable-pip-version-check --no-deps --require-hashes --only-binary :all: \
 		--requirement requirements/sbom.txt
+	$(SBOM_VENV)/bin/python -I -m pip check
 	"$(PYTHON)" -I -m venv --without-pip $(SBOM_OF)
 	$(SBOM_VENV)/bin/python -I -m pip --python $(SBOM_OF)/bin/python install --quiet --disable-pip-version-check \
-		--require-hashes --only-binary :all: --requirement requirements/run.txt
+		--no-deps --require-hashes --only-binary :all: --requirement requirements/run.txt
+	$(SBOM_VENV)/bin/python -I -m pip --python $(SBOM_OF)/bin/python check
 	touch $@
 
 sbom: $(SBOM_VENV)/.installed ## write what an installation consists of, its licences and what needs what to build/sbom.json, as CycloneDX

@@ -54,6 +54,7 @@ runs:
         HOME_OF_TOOL: ${{ runner.temp }}/lockwarden
         BASH_ENV: ""
       run: |
+        . "$ACTION/scripts/python_library.sh"
         unset "${!PYTHON@}"
         for name in "${!PIP_@}"; do
           case $name in
@@ -65,14 +66,16 @@ runs:
         export PIP_CONFIG_FILE=/dev/null PIP_NO_CACHE_DIR=1 PIP_DISABLE_PIP_VERSION_CHECK=1
         "$INTERPRETER" -I -m venv --clear --without-pip "$HOME_OF_TOOL"
         pip=("$INTERPRETER" -I -m pip --python "$HOME_OF_TOOL")
-        "${pip[@]}" install --quiet --require-hashes --only-binary :all: -r "$ACTION/requirements/run.txt"
+        "${pip[@]}" install --quiet --no-deps --require-hashes --only-binary :all: -r "$ACTION/requirements/run.txt"
         "${pip[@]}" install --quiet --no-deps --no-build-isolation "$ACTION"
+        "${pip[@]}" check
     - name: Check the lock file
       id: check
       shell: bash
       working-directory: ${{ runner.temp }}
       env:
         ACTION: ${{ github.action_path }}
+        INTERPRETER: ${{ steps.python.outputs.python-path }}
         HOME_OF_TOOL: ${{ runner.temp }}/lockwarden
         BASH_ENV: ""
         CHECK_FOLDER: ${{ github.workspace }}
@@ -84,4 +87,5 @@ runs:
         CHECK_MODULES: ${{ inputs.modules }}
         CHECK_FAIL_OPEN: ${{ inputs.fail-open }}
       run: |
+        . "$ACTION/scripts/python_library.sh"
         . "$ACTION/scripts/action.sh"

@@ -13,6 +13,9 @@ import sys
 
 def main() -> int:
     """Run the command line and return the exit code; modules come from where Python and this program are installed."""
+    if sys.platform == "win32":
+        sys.stderr.write("error: Lockwarden does not run natively on Windows. Install and run it in WSL.\n")
+        return 2
     sys.path[:] = [each for each in sys.path if not _is_here(each)]
     from lockwarden.cli.process_tuning import collect_no_more, collect_rarely
 

@@ -19,7 +19,10 @@ def joined(requirements: dict[str, Any], environment: dict[str, Any]) -> dict[st
     """
     digests = {_package(each): each.get("externalReferences", []) for each in requirements["components"]}
     installed = {_package(each) for each in environment["components"]}
-    if differing := set(digests) ^ installed:
+    # A package can be pinned to another version for another platform.
+    installed_names = {name for name, _ in installed}
+    missing = {(name, version) for name, version in digests if name not in installed_names}
+    if differing := missing | (installed - set(digests)):
         raise ValueError(f"only one of the lists has: {', '.join(sorted(map('=='.join, differing)))}")
     for each in environment["components"]:
         each["externalReferences"] = digests[_package(each)]

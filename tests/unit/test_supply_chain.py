@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from builders.tables import table
+from packaging.requirements import Requirement
 
 ROOT = Path(__file__).parents[2]
 PINNED = re.compile(r"[a-z0-9]([a-z0-9._-]*[a-z0-9])?(\[[a-z0-9,_-]+\])?==\S+( ; [^\\]+)?")
@@ -58,7 +59,11 @@ def test_every_package_has_one_version_and_hashes(name: str) -> None:
         hashes = HASHES.search(each)
         assert hashes is not None, each
         assert PINNED.fullmatch(each[: hashes.start()]), each
-    assert len(joined) == len({each.partition("==")[0] for each in joined})
+    pins = [Requirement(HASHES.sub("", entry)) for entry in joined]
+    for system, machine in (("linux", "x86_64"), ("linux", "aarch64"), ("darwin", "x86_64"), ("darwin", "arm64")):
+        platform = {"sys_platform": system, "platform_machine": machine}
+        names = [pin.name for pin in pins if pin.marker is None or pin.marker.evaluate(platform)]
+        assert len(names) == len(set(names))
 
 
 def test_nothing_is_installed_but_by_hash_or_from_these_sources() -> None:
@@ -66,8 +71,8 @@ def test_nothing_is_installed_but_by_hash_or_from_these_sources() -> None:
     found = {file.name: INSTALLATION.findall(file.read_text(encoding="utf-8")) for file in files}
     assert [name for name, commands in found.items() if commands] == ["Makefile", "action.yml", "venv.sh"]
     for command in (each for commands in found.values() for each in commands):
-        assert ("--require-hashes" in command) != ("--no-deps" in command), command
-        assert ("--no-deps" in command) == ("--requirement " not in command and " -r " not in command), command
+        assert "--no-deps" in command, command
+        assert ("--require-hashes" in command) == ("--requirement " in command or " -r " in command), command
         if "--editable" in command or '"$ACTION"' in command.replace('"$ACTION/', ""):
             assert "--no-build-isolation" in command, command
 
