@@ -7,12 +7,8 @@ from typing import Final
 
 from lockwarden.core.lockfile.positions import Lines
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-
-_NOT_IN_A_CODE: Final = LatePattern(r"[^a-z0-9]+")
-
 
 MAX_ERRORS: Final = 1000
 """Errors after which the rest of a file is not judged."""
@@ -71,8 +67,8 @@ class LockFileSummary(StrEnum):
 
     @property
     def code(self) -> ProblemCode:
-        """The problem that it is in reports: its own words, in lower case and with hyphens."""
-        return ProblemCode(_NOT_IN_A_CODE.sub("-", self.lower()))
+        """The problem code with the same member name. The title can change without affecting it."""
+        return ProblemCode[self.name]
 
 
 IN_CONFLICT: Final = frozenset({LockFileSummary.DUPLICATE_PROVIDER_LOCK, LockFileSummary.UNRESOLVED_MERGE_CONFLICT})

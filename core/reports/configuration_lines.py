@@ -13,13 +13,18 @@ _DIGITS_OF_A_COMMIT = 12
 
 
 def configuration_line(used: UsedConfiguration) -> str:
-    """One line: the files with their digests, and the hosts whose services they replace."""
+    """Format the configuration as a labelled line of a report."""
+    return f"Configuration: {describe_configuration(used)}"
+
+
+def describe_configuration(used: UsedConfiguration) -> str:
+    """List the configuration files with their digests, and the hosts whose services they override."""
     parts = [file_words(each) for each in used.files] or ["no CLI configuration file"]
     if used.replaced_hosts:
         parts.append(replaced_words(used))
     if used.settings is not None:
         parts.append(settings_words(used.settings))
-    return f"Configuration: {'; '.join(parts)}"
+    return "; ".join(parts)
 
 
 def file_words(file: UsedFile) -> str:

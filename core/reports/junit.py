@@ -15,7 +15,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.bounds import first_of, shortened
-from lockwarden.core.reports.configuration_lines import configuration_line
+from lockwarden.core.reports.configuration_lines import describe_configuration
 from lockwarden.core.reports.failures import FindingsOnce, findings_once
 from lockwarden.core.reports.findings import Finding, findings_of_run
 from lockwarden.core.reports.headline import headline
@@ -98,7 +98,7 @@ def _suite(root: ET.Element, file: FileResult, told: FindingsOnce, used: UsedCon
     suite = ET.SubElement(root, "testsuite", {"name": reveal(file.path)})
     if used is not None:
         properties = ET.SubElement(suite, "properties")
-        value = reveal(configuration_line(used)).removeprefix("Configuration: ")
+        value = reveal(describe_configuration(used))
         ET.SubElement(properties, "property", {"name": "configuration", "value": value})
     for case in _cases(file, told):
         _write(

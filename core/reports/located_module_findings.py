@@ -120,6 +120,11 @@ def lock_code(lock: LockReview) -> ExitCode:
 
 def listing_headline(listing: ModuleListing) -> str:
     """The answer of one configuration, its loudest class and the counts, on one line."""
+    return f"{answer_of_listing(listing)}: {summarize_listing(listing)}"
+
+
+def summarize_listing(listing: ModuleListing) -> str:
+    """Name the most severe finding of a configuration, and count its findings and module calls."""
     told = findings_of_listing(listing)
     counts = Counter(each.finding.severity for each in told)
     words = [f"{counts[each]} {each}{'s'[: counts[each] != 1]}" for each in Severity if counts[each]]
@@ -129,7 +134,7 @@ def listing_headline(listing: ModuleListing) -> str:
         words.append(f"{listing.not_installed} not installed, and not looked into")
     first = told[0] if told and told[0].finding.severity is not Severity.NOTE else None
     loudest = [] if first is None else [f"{first.finding.name}{f' in {first.name}' if first.name else ''}"]
-    return ": ".join([answer_of_listing(listing), *loudest, ", ".join(words)])
+    return ": ".join([*loudest, ", ".join(words)])
 
 
 def lock_line(lock: LockReview) -> str:

@@ -7,11 +7,12 @@ from typing import Final
 
 from lockwarden.core.reports.located_module_findings import (
     LocatedModuleFinding,
+    answer_of_listing,
     findings_of_listing,
     findings_of_lock,
-    listing_headline,
     lock_code,
     loudest_modules_first,
+    summarize_listing,
 )
 from lockwarden.core.reports.markdown_page import MarkdownPage, Rank
 from lockwarden.core.reports.markdown_text import code, prose
@@ -35,7 +36,7 @@ def module_part(page: MarkdownPage, review: ModuleReview, *, first: bool) -> Non
             _items(page, told)
             blank = [""]
     for listing in review.listings:
-        answer, _, details = listing_headline(listing).partition(": ")
+        answer, details = answer_of_listing(listing), summarize_listing(listing)
         _head(page, blank, answer, details, f"modules of {listing.path}", exit_code_of([listing]))
         _items(page, findings_of_listing(listing))
         blank = [""]

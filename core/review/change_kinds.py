@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import StrEnum
+from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -40,8 +41,24 @@ class ChangeKind(StrEnum):
 
     @property
     def code(self) -> ProblemCode:
-        """What reports know it by: `change-` and its words."""
-        return ProblemCode(f"change-{self.value.replace(' ', '-')}")
+        """The problem code for this kind of change."""
+        return _CODES[self]
+
+
+_CODES: Final = {
+    ChangeKind.HASHES_SWAPPED: ProblemCode.CHANGE_HASHES_SWAPPED,
+    ChangeKind.PROTECTION_REMOVED: ProblemCode.CHANGE_PROTECTION_REMOVED,
+    ChangeKind.VERSION_DOWN: ProblemCode.CHANGE_VERSION_DOWN,
+    ChangeKind.NEW_SIGNER: ProblemCode.CHANGE_NEW_SIGNER,
+    ChangeKind.NEW_PROVIDER: ProblemCode.CHANGE_NEW_PROVIDER,
+    ChangeKind.NEAR_NAME: ProblemCode.CHANGE_NEAR_NAME,
+    ChangeKind.REGISTRY_MOVED: ProblemCode.CHANGE_REGISTRY_MOVED,
+    ChangeKind.UPGRADE: ProblemCode.CHANGE_VERSION_UP,
+    ChangeKind.PLATFORMS_ADDED: ProblemCode.CHANGE_PLATFORMS_ADDED,
+    ChangeKind.HASHES_ADDED: ProblemCode.CHANGE_HASHES_ADDED,
+    ChangeKind.HASHES_REMOVED: ProblemCode.CHANGE_HASHES_REMOVED,
+    ChangeKind.CONSTRAINTS_CHANGED: ProblemCode.CHANGE_CONSTRAINTS_CHANGED,
+}
 
 
 class Change(Struct, frozen=True, kw_only=True):
