@@ -18,7 +18,6 @@ from typing import Any, Final
 from textual import events
 
 from lockwarden.cli.process_tuning import collect_rarely
-from lockwarden.cli.surroundings import clock
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.lock_file_reading import read
 from lockwarden.core.engine.lock_file_saving import save
@@ -37,6 +36,7 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.system.surroundings import clock
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NotThereError, Stage
 from lockwarden.core.values.platforms import Platform

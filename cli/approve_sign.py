@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from datetime import date
 
 from lockwarden.cli.output import on_terminal, out
-from lockwarden.cli.surroundings import clock, environment
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.engine.approvals_signing import Signed, ToSign, approvals_to_sign, sign_approvals
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.near_names import foreign_letters
+from lockwarden.core.system.surroundings import clock, environment
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 

@@ -10,12 +10,13 @@ from msgspec.structs import replace
 from lockwarden.cli.audits import run_audits
 from lockwarden.cli.output import complain_of, on_terminal, out, tell_left_out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core import __version__
 from lockwarden.core.bundles.vouching import NAMESPACE, SUFFIX
 from lockwarden.core.engine.evidence_recording import made_bundle, recorder_for
 from lockwarden.core.engine.lock_files import load_all
 from lockwarden.core.engine.options import GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import in_words
 from lockwarden.core.signatures.ssh_signing import sign

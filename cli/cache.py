@@ -8,12 +8,12 @@ from typing import Final
 
 from lockwarden.cli.output import complain, show
 from lockwarden.cli.own_settings import settings_here
-from lockwarden.cli.surroundings import cache_folder, state_folder
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.store.hcl_tables import remove_tables
 from lockwarden.core.store.kept_facts import Kept, clear_facts, kept_facts, kept_packages, kept_releases
 from lockwarden.core.store.kept_facts import clear_packages as remove_packages
 from lockwarden.core.store.user_key import KEY_FILE
+from lockwarden.core.system.surroundings import cache_folder, state_folder
 
 _UNITS: Final = ((1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB"))
 

@@ -15,11 +15,12 @@ from lockwarden.cli.interruption import run_to_end
 from lockwarden.cli.option_declarations import REPORTS
 from lockwarden.cli.output import complain_of, out, show, tell_left_out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.cli.report_files import report_file
 from lockwarden.core import __version__
 from lockwarden.core.engine.lock_files import load_all
 from lockwarden.core.engine.options import AuditOptions, GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.result import RunResult

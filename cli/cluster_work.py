@@ -7,12 +7,12 @@ from pathlib import Path
 from typing import Any, Final
 
 from lockwarden.cli.process_tuning import do_without_absent_modules
-from lockwarden.cli.surroundings import clock, environment, proxies
 from lockwarden.core import __version__
 from lockwarden.core.engine.registries.audited_packages import close_audit, look_at
 from lockwarden.core.engine.registries.cluster import PAUSES, ClusterTasks
 from lockwarden.core.engine.registries.held_pipelines import close_pipeline, hold_everywhere, run_batch
 from lockwarden.core.engine.registries.settings import WorkRuntime
+from lockwarden.core.system.surroundings import clock, environment, proxies
 
 
 def work_on(settings: bytes, batch: bytes) -> bytes:

@@ -7,11 +7,12 @@ from collections.abc import Sequence
 from lockwarden.cli.interruption import run_to_end
 from lockwarden.cli.output import complain_of, out, tell_left_out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.cli.progress_lines import progress
 from lockwarden.core import __version__
 from lockwarden.core.engine.lock_files import Loaded, load, problems_of, search, within_limits
 from lockwarden.core.engine.options import GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.engine.registry_comparing import compare_files, registries_from
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import ExitCode, code_for, worst

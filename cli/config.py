@@ -10,8 +10,7 @@ from lockwarden.cli.config_lines import AskedRegistry, ConfigReport, ServedProvi
 from lockwarden.cli.interruption import run_to_end
 from lockwarden.cli.output import complain_of, out, show
 from lockwarden.cli.own_settings import settings_here
-from lockwarden.cli.process_runtime import own_runtime, tell
-from lockwarden.cli.surroundings import environment
+from lockwarden.cli.process_runtime import tell
 from lockwarden.core.cli_config.describe import ConfigFacts, describe, who_serves
 from lockwarden.core.cli_config.locations import Surroundings
 from lockwarden.core.cli_config.settings import OciMirror
@@ -21,11 +20,13 @@ from lockwarden.core.engine.audit_runner import AuditRunner, audit_runner
 from lockwarden.core.engine.lock_files import Loaded, load
 from lockwarden.core.engine.operator_configuration import Configured
 from lockwarden.core.engine.options import AuditOptions, insecure_hosts, token_hosts
+from lockwarden.core.engine.process_runtime import own_runtime
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import ExitCode, code_for
+from lockwarden.core.system.surroundings import environment
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import NotThereError, SourceError
 from lockwarden.core.values.severity import Severity

@@ -13,7 +13,6 @@ from lockwarden.cli.audits import run_audits
 from lockwarden.cli.on_screen import ReviewOnScreen, run_app
 from lockwarden.cli.output import on_terminal, show
 from lockwarden.cli.own_settings import settings_here
-from lockwarden.cli.surroundings import clock, environment
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.lock_files import load
 from lockwarden.core.engine.options import AuditOptions
@@ -23,6 +22,7 @@ from lockwarden.core.engine.user_settings import UserSettings
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.reports.text_report import shown, text_report
 from lockwarden.core.review.exit_codes import in_words
+from lockwarden.core.system.surroundings import clock, environment
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.demo.building import DemoWorld, build
 from lockwarden.demo.transport import WorldTransport

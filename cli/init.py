@@ -9,11 +9,12 @@ from pathlib import Path
 from lockwarden.cli.audits import run_audits
 from lockwarden.cli.output import complain_of, out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core.engine.lock_files import load
 from lockwarden.core.engine.many_files import audits_of
 from lockwarden.core.engine.options import GivenOptions
 from lockwarden.core.engine.policy_files import find_policy
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.engine.standards import StandardsFinder
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import POLICY_FILE_NAME

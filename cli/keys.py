@@ -11,11 +11,12 @@ from msgspec.structs import replace
 from lockwarden.cli.audits import run_audits
 from lockwarden.cli.output import complain_of, out, show, tell_left_out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.lock_files import load_all
 from lockwarden.core.engine.many_files import audits_of
 from lockwarden.core.engine.options import GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.reports.json_keys import json_keys
 from lockwarden.core.reports.key_lines import key_lines, other_lines, unknown_issuer_lines

@@ -12,13 +12,14 @@ from msgspec.structs import replace
 from lockwarden.cli.audits import run_audits
 from lockwarden.cli.output import complain, complain_of, out, show, tell_left_out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.client_lock_files import as_client_reads, read_for_client
 from lockwarden.core.engine.lock_file_saving import save
 from lockwarden.core.engine.lock_files import load_all
 from lockwarden.core.engine.many_files import audits_of, reviewed
 from lockwarden.core.engine.options import AuditOptions, GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.engine.wanted_platforms import named_ones, not_locked, policy_choice
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import parse

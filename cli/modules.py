@@ -12,14 +12,14 @@ from pathlib import Path
 from lockwarden.cli.audits import run_watched
 from lockwarden.cli.output import complain, out, show
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
-from lockwarden.cli.surroundings import clock, environment
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core.engine.module_comparing import compare_copies
 from lockwarden.core.engine.module_diffing import diff_packages
 from lockwarden.core.engine.module_listing import list_modules
 from lockwarden.core.engine.module_locks import compared, find_lock_in, lock_modules
 from lockwarden.core.engine.module_resolving import resolve_modules
 from lockwarden.core.engine.options import GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.engine.standards import StandardsFinder
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.modules.listing import ModuleListing
@@ -29,6 +29,7 @@ from lockwarden.core.reports.module_report import module_lines
 from lockwarden.core.reports.package_diff_lines import diff_lines
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.module_findings import exit_code_of
+from lockwarden.core.system.surroundings import clock, environment
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.source_redaction import redacted_source
 

@@ -51,8 +51,8 @@ def show(text: str, result: RunResult | None = None) -> None:
 
 def page() -> Page:
     """Where text for people goes to on stdout."""
-    from lockwarden.cli.surroundings import environment
     from lockwarden.core.reports.pages import LineWidth, Page
+    from lockwarden.core.system.surroundings import environment
     from lockwarden.core.values.terminals import signs_for, wants_colours
 
     outlet = outlet_of(sys.stdout)
@@ -148,7 +148,7 @@ def complain(message: str, *, hint: str = "", prefix: str = "lockwarden: error: 
 
 def coloured_stderr() -> bool:
     """Whether what goes to stderr is coloured."""
-    from lockwarden.cli.surroundings import environment
+    from lockwarden.core.system.surroundings import environment
     from lockwarden.core.values.terminals import wants_colours
 
     return wants_colours(_said(), environment(), outlet_of(sys.stderr))
@@ -156,7 +156,7 @@ def coloured_stderr() -> bool:
 
 def signs_of_stderr() -> Signs:
     """Which signs can be shown on stderr."""
-    from lockwarden.cli.surroundings import environment
+    from lockwarden.core.system.surroundings import environment
     from lockwarden.core.values.terminals import signs_for
 
     return signs_for(_signs_said(), environment(), outlet_of(sys.stderr))

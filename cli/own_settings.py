@@ -10,12 +10,12 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.cli.output import complain, let_output_know
-from lockwarden.cli.surroundings import settings_file
 from lockwarden.core.engine.options import AuditOptions, GivenOptions, insecure_hosts, read_options
 from lockwarden.core.engine.user_settings import MAX_BYTES, UserSettings, read_user_settings
 from lockwarden.core.git.reach import Reach
 from lockwarden.core.reports.result import UsedSettings
 from lockwarden.core.system.own_files import read_own_file
+from lockwarden.core.system.surroundings import settings_file
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.origins import UsedFile
 from lockwarden.core.values.platforms import current_platform

@@ -9,7 +9,6 @@ from msgspec import Struct
 
 from lockwarden.cli.interruption import run_to_end
 from lockwarden.cli.output import out
-from lockwarden.cli.surroundings import cache_folder, clock, state_folder
 from lockwarden.core import __version__
 from lockwarden.core.engine.package_trees import LookedInto, look_into, look_into_path
 from lockwarden.core.modules.package_diff import PackageDiff, package_diff
@@ -19,6 +18,7 @@ from lockwarden.core.review.exit_codes import ExitCode, code_for
 from lockwarden.core.review.rereleases import PackageRelation
 from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.store.user_key import KEY_FILE, UserKey
+from lockwarden.core.system.surroundings import cache_folder, clock, state_folder
 from lockwarden.core.values.errors import ArchiveError, InputError, InvalidHashError
 from lockwarden.core.values.hashes import ZH, Hash
 

@@ -9,17 +9,18 @@ from lockwarden.cli.audits import run_watched
 from lockwarden.cli.modules import complain_of_problems, held
 from lockwarden.cli.output import complain, out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, process_runtime
-from lockwarden.cli.surroundings import environment
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core.engine.module_listing import list_modules
 from lockwarden.core.engine.module_pinning import is_module_address, pin_calls, save_pins, wanted_calls
 from lockwarden.core.engine.module_resolving import resolve_modules
 from lockwarden.core.engine.options import GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.modules.pins import PinnedFile
 from lockwarden.core.reports.differences import Sign, difference
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import code_for, worst
 from lockwarden.core.review.module_findings import exit_code_of
+from lockwarden.core.system.surroundings import environment
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.errors import InputError, LockwardenError
 

@@ -17,7 +17,6 @@ from lockwarden.cli.backfill_words import applied_lines, plan_lines, run_lines
 from lockwarden.cli.cluster_options import cluster_place
 from lockwarden.cli.interruption import run_to_end
 from lockwarden.cli.output import complain, out
-from lockwarden.cli.surroundings import clock, environment, proxies
 from lockwarden.core.engine.registries.applying import apply_journal
 from lockwarden.core.engine.registries.journals import OpenJournal, clear_scratch, read_journals, refuse_tracked
 from lockwarden.core.engine.registries.metadata_files import FoundMetadataFile, metadata_files, read_file
@@ -30,6 +29,7 @@ from lockwarden.core.registry_metadata.plan import Counts, Plan, Planner
 from lockwarden.core.registry_metadata.shards import read_shard
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
+from lockwarden.core.system.surroundings import clock, environment, proxies
 from lockwarden.core.values.errors import InputError, MetadataError
 from lockwarden.core.values.urls import host_from
 

@@ -15,7 +15,6 @@ from lockwarden.cli.option_declarations import REPORTS
 from lockwarden.cli.output import out
 from lockwarden.cli.registry import limits_of
 from lockwarden.cli.report_files import report_file
-from lockwarden.cli.surroundings import clock, environment, proxies
 from lockwarden.core.engine.registries.auditing import MetadataAudit, packages_of
 from lockwarden.core.engine.registries.fetched_metadata import fetched_metadata, is_url
 from lockwarden.core.engine.registries.settings import WorkRuntime, WorkSettings
@@ -23,6 +22,7 @@ from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.registry_metadata.sampling import Sampler
 from lockwarden.core.reports.result import RunResult
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
+from lockwarden.core.system.surroundings import clock, environment, proxies
 from lockwarden.core.values.errors import ToolError
 
 

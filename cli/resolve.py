@@ -13,13 +13,14 @@ from msgspec.structs import replace
 from lockwarden.cli.audits import run_audits
 from lockwarden.cli.output import complain, out, tell_left_out
 from lockwarden.cli.own_settings import options_here
-from lockwarden.cli.process_runtime import finder_for, guarded_runtime, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core import __version__
 from lockwarden.core.engine.base_grounds import HEAD
 from lockwarden.core.engine.conflicts import find_conflict, resolved, save_resolved, sides_to_audit
 from lockwarden.core.engine.lock_file_reading import file_of
 from lockwarden.core.engine.lock_files import problems_of, search, within_limits
 from lockwarden.core.engine.options import AuditOptions, GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for, guarded_runtime
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.reports.bounds import bounded_text

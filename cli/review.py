@@ -14,10 +14,11 @@ from lockwarden.cli.evidence import with_evidence
 from lockwarden.cli.on_screen import ReviewOnScreen, run_app
 from lockwarden.cli.output import complain, complain_of, on_terminal, tell_left_out
 from lockwarden.cli.own_settings import options_with, settings_here
-from lockwarden.cli.process_runtime import finder_for, guarded_runtime, process_runtime
+from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.core.engine.lock_file_reading import file_of
 from lockwarden.core.engine.lock_files import Loaded, held, load, load_displaced, search
 from lockwarden.core.engine.options import AuditOptions, GivenOptions
+from lockwarden.core.engine.process_runtime import finder_for, guarded_runtime
 from lockwarden.core.engine.standards import StandardsFinder
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.review.absence_rules import OBJECTING_CODES

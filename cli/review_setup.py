@@ -11,8 +11,6 @@ import msgspec.structs
 
 from lockwarden.cli.interruption import another_program_has_the_keyboard
 from lockwarden.cli.output import complain
-from lockwarden.cli.process_runtime import check_source, finder_for
-from lockwarden.cli.surroundings import environment
 from lockwarden.cli.theme_choice import keep_theme
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.audit_runner import AuditRunner, audit_runner
@@ -23,6 +21,7 @@ from lockwarden.core.engine.lock_file_saving import save
 from lockwarden.core.engine.many_files import earlier_audits, releases_of
 from lockwarden.core.engine.module_files import ModuleFilesOnDisk
 from lockwarden.core.engine.options import AuditOptions
+from lockwarden.core.engine.process_runtime import check_source, finder_for
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.engine.source_spelling import SourceSpec, parse_source_spec
 from lockwarden.core.engine.user_settings import UserSettings
@@ -34,6 +33,7 @@ from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases import Rerelease
 from lockwarden.core.system.outside_programs import browser_command, editor_command, run_beside, run_in_foreground
+from lockwarden.core.system.surroundings import environment
 from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.platforms import current_platform

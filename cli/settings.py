@@ -6,7 +6,7 @@ from typing import Final
 
 from lockwarden.cli.output import out
 from lockwarden.cli.own_settings import settings_here
-from lockwarden.cli.surroundings import settings_file
+from lockwarden.core.system.surroundings import settings_file
 
 DEFAULT: Final = """\
 # The settings of Lockwarden, in TOML. What stands here is what counts without them.

@@ -13,7 +13,7 @@ import sys
 from types import TracebackType
 from typing import Any, Final, Self
 
-from lockwarden.cli.surroundings import environment
+from lockwarden.core.system.surroundings import environment
 from lockwarden.core.values.terminals import light_background
 
 _QUESTION: Final = b"\x1b]11;?\x1b\\"

@@ -8,8 +8,8 @@ from typing import Final
 import click
 
 from lockwarden.cli.option_declarations import THEME_SAID
-from lockwarden.cli.surroundings import environment, state_folder
 from lockwarden.core.engine.user_settings import AUTO, UserSettings
+from lockwarden.core.system.surroundings import environment, state_folder
 
 VARIABLE: Final = "LOCKWARDEN_THEME"
 SETTING: Final = "theme"

@@ -19,7 +19,6 @@ from typing import Final
 
 from lockwarden.cli import demo
 from lockwarden.cli.organisation import in_form
-from lockwarden.cli.surroundings import clock
 from lockwarden.core.engine.many_files import audit_files
 from lockwarden.core.engine.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
 from lockwarden.core.engine.organisation.committed_standards import OrganisationPolicy
@@ -28,6 +27,7 @@ from lockwarden.core.engine.organisation.run import put_together, read_all, read
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.reports.organisation.result import OrganisationResult
 from lockwarden.core.reports.organisation.rows import OrganisationTables
+from lockwarden.core.system.surroundings import clock
 from lockwarden.demo.building import DemoWorld, build
 from lockwarden.demo.lockfile import NAME, LockEntry, lock_text
 

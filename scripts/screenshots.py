@@ -23,12 +23,12 @@ from textual.pilot import Pilot
 
 from lockwarden.cli import demo
 from lockwarden.cli.on_screen import ReviewOnScreen, app_for
-from lockwarden.cli.surroundings import clock
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.engine.source_spelling import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
+from lockwarden.core.system.surroundings import clock
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.terminals import Signs
 from lockwarden.demo.building import DemoWorld, build

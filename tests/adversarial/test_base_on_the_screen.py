@@ -14,8 +14,8 @@ from adversarial.scene import BOTH
 from fakes.driving import Driver, drive
 
 from lockwarden.cli.on_screen import ReviewOnScreen, app_for
-from lockwarden.cli.process_runtime import guarded_runtime
 from lockwarden.core.engine.options import GivenOptions, read_options
+from lockwarden.core.engine.process_runtime import guarded_runtime
 from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.screens.bases import BasesScreen
 

@@ -14,9 +14,9 @@ import pytest
 from end_to_end.documented import PAGES, Scene, agrees, configured, scene, shown, world
 from msgspec.structs import replace
 
-from lockwarden.cli import process_runtime
 from lockwarden.cli.main import lockwarden as program
 from lockwarden.cli.reviewing_commands import review_
+from lockwarden.core.engine import process_runtime
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.demo.building import DemoWorld
 from lockwarden.demo.transport import WorldTransport

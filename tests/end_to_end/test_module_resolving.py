@@ -16,12 +16,12 @@ from servers.https import Breakage, Broken, HttpsServer
 from servers.installed import Lockwarden
 from servers.oci_registry import digest_of
 
-from lockwarden.cli.surroundings import clock
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.module_files import ModuleFilesOnDisk
 from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.modules.resolution import Unresolved
+from lockwarden.core.system.surroundings import clock
 from lockwarden.demo.world import Response
 
 SCHEMA = json.loads((Path(__file__).parents[2] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))

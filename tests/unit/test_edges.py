@@ -28,8 +28,8 @@ AT_THE_EDGE: Final = frozenset(
         *("platformdirs.user_cache_path", "platformdirs.user_state_path", "shutil.which", "socket.gethostname"),
     }
 )
-"""What only `cli/surroundings.py` may ask; `x.now()` of anything but `datetime` is somebody's argument."""
-EDGE: Final = "cli/surroundings.py"
+"""What only `core/system/surroundings.py` may ask; `x.now()` of anything but `datetime` is somebody's argument."""
+EDGE: Final = "core/system/surroundings.py"
 
 
 LAST_WORDS: Final = frozenset(each.rpartition(".")[2] for each in AT_THE_EDGE)

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.cli.surroundings import clock
 from lockwarden.core.cli_config.locations import Surroundings
 from lockwarden.core.engine.audit import PlatformChoice
 from lockwarden.core.engine.configured_sources import ORIGINS
@@ -15,6 +14,7 @@ from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.engine.source_spelling import parse_source_spec
 from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.system.surroundings import clock
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform
 
