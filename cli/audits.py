@@ -28,6 +28,6 @@ def run_audits(loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime
 
 
 def run_watched(work: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime) -> _Result:
-    """Do some work that asks servers about modules, with progress as for audits. Blocks until it is done."""
+    """Run asynchronous work to completion, with progress on stderr."""
     with progress() as report:
         return run_to_end(work(replace(runtime, report=report)))

@@ -7,9 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from msgspec.structs import replace
-
-from lockwarden.cli.audits import run_audits
+from lockwarden.cli.audits import run_watched
 from lockwarden.cli.evidence import with_evidence
 from lockwarden.cli.interruption import run_to_end
 from lockwarden.cli.option_declarations import REPORTS
@@ -18,9 +16,9 @@ from lockwarden.cli.own_settings import options_here
 from lockwarden.cli.process_runtime import process_runtime
 from lockwarden.cli.report_files import report_file
 from lockwarden.core import __version__
-from lockwarden.core.engine.lock_files import load_all
+from lockwarden.core.engine.check import run_check
+from lockwarden.core.engine.lock_files import LoadedFiles
 from lockwarden.core.engine.options import AuditOptions, GivenOptions
-from lockwarden.core.engine.process_runtime import finder_for
 from lockwarden.core.engine.runtime import Runtime
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.result import RunResult
@@ -63,25 +61,16 @@ def check(
         raise InputError("--journal is told of with --verbose or --explain alone", hint="add -v")
     journal = journaled(journals)
     runtime = process_runtime(options, paths, recursive=recursive)
-    evidence, options, runtime = with_evidence(given, options, runtime, with_modules=with_modules)
-    finder = finder_for(options, runtime)
-    checked = None
-    if with_modules:
-        from lockwarden.cli.checked_modules import CheckedModules
-
-        checked = CheckedModules(paths, finder, options, recursive=recursive)
-        loaded = checked.lock_files()
-    else:
-        loaded = load_all(paths, finder, base=options.base, recursive=recursive, client=options.client)
-    complain_of(loaded.files)
-    tell_left_out(loaded.left_out)
-    if evidence is not None:
-        evidence.hold(each.lock_file for each in loaded.files if each.lock_file is not None)
-    if checked is not None:
-        checked.hold(loaded, runtime)
-    result = replace(run_audits(loaded.files, options, runtime), left_out=loaded.left_out)
-    if checked is not None:
-        result = replace(result, modules=checked.review(runtime))
+    _, options, runtime = with_evidence(given, options, runtime, with_modules=with_modules)
+    result = run_check(
+        paths,
+        options,
+        runtime,
+        recursive=recursive,
+        with_modules=with_modules,
+        on_loaded=_print_load_problems,
+        run_step=run_watched,
+    )
     forms = {form, *(each.form for each in wanted)}
     told_of = explain is not None or (verbose and not forms.isdisjoint({"text", "json"}))
     kept = _kept_packages(result, options, runtime, journal) if told_of else ()
@@ -96,6 +85,11 @@ def check(
     for each in wanted:
         each.write(in_form(result, each.form, verbose=verbose, kept=kept if verbose else ()))
     return int(result.exit_code)
+
+
+def _print_load_problems(loaded: LoadedFiles) -> None:
+    complain_of(loaded.files)
+    tell_left_out(loaded.left_out)
 
 
 def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerelease] = ()) -> str:
