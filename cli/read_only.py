@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from msgspec.structs import replace
 
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.hints import Action, Hint
 
 if TYPE_CHECKING:
     from lockwarden.core.engine.source_spelling import SourceSpec
@@ -53,5 +54,5 @@ class _Reading:
 def _refused(*_: object, **__: object) -> NoReturn:
     raise ReadOnlyError(
         "this review is read only, so nothing was written",
-        hint="begin it without --read-only, or serve it with --write",
+        hint=Hint("begin it without --read-only, or serve it with --write", Action.RESTART_WRITABLE),
     )

@@ -200,7 +200,7 @@ class ModulesControl:
         except LockwardenError as error:
             self._refuse("Nothing was written", error)
             return
-        left = tuple(f"{each.call.path}:{each.call.line} stays: {why}" for each, why in made.left_out)
+        left = tuple(f"{each.call.path}:{each.call.line} stays: " + why for each, why in made.left_out)
         if not made.files:
             self._refuse("Nothing was written", LockwardenError(left[0] if left else "nothing is left to pin"))
             return

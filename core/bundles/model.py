@@ -47,7 +47,7 @@ class ErrorRecord(_Record, frozen=True, kw_only=True):
         kind: ErrorKind = "no answer"
         for name, type_ in _KINDS.items():
             kind = name if isinstance(error, type_) else kind
-        return cls(kind=kind, stage=error.stage, message=message, hint=hint, code=error.code)
+        return cls(kind=kind, stage=error.stage, message=message, hint=str(hint), code=error.code)
 
     def error(self) -> SourceError:
         """The error again."""

@@ -19,6 +19,7 @@ from lockwarden.core.git.repository import Repository, open_repository
 from lockwarden.core.git.trees import names_in, read_file
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.line_ends import with_line_feeds
 from lockwarden.core.values.printable import reveal
 
@@ -107,7 +108,10 @@ class AtBase(Struct, frozen=True, kw_only=True):
                 f"{reveal(str(path))} lies in the working tree, but in no commit, so nobody knows whether the change"
                 " under review made it",
                 code="configuration-in-reach",
-                hint="with --base, keep what configures the check outside of the working tree",
+                hint=Hint(
+                    "with --base, keep what configures the check outside of the working tree",
+                    Action.MOVE_CONFIG_OUTSIDE,
+                ),
             )
         self._say(f"{path} does not count: it is not there at {self.base}, so the change under review brings it")
 

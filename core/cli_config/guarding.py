@@ -18,11 +18,12 @@ from lockwarden.core.cli_config.settings import Direct, FilesystemMirror, Method
 from lockwarden.core.git.reach import Reach
 from lockwarden.core.http.client_certificates import CERTIFICATE, KEY
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.hints import Action, Hint
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.service_helpers import HelperProgram
 
-_OUTSIDE: Final = "with --base, keep it outside of the working tree"
+_OUTSIDE: Final = Hint("with --base, keep it outside of the working tree", Action.MOVE_FILE_OUTSIDE)
 _CODE: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
 """Folders, of which an empty one is the current folder, whose code Python runs before anything of ours, or whose
 settings say which code Dask runs."""
@@ -74,7 +75,7 @@ def _refusal(name: str, text: str) -> InputError:
         return InputError(
             f"{name} leads into the working tree ({f'“{text}”' if text else 'by an empty entry'}), so that Python may"
             " have run what the change under review brings",
-            hint=f"unset {name} for this command, or leave --base out",
+            hint=Hint(f"unset {name} for this command, or leave --base out", Action.UNSET_VARIABLE, name=name),
         )
     return InputError(
         f"{name} names {text}, which lies in the working tree, where the change under review can replace it",

@@ -14,6 +14,7 @@ from msgspec import Struct
 from lockwarden.core.cli_config.repositories import RepositoryAddressError, RepositoryPrefix
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 
@@ -66,7 +67,7 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
         if self.unsupported:
             raise InputError(
                 f"the repository template {self.text} cannot be expanded: {self.unsupported}",
-                hint="name the repository yourself: --source oci://REGISTRY/REPOSITORY",
+                hint=Hint("name the repository yourself: --source oci://REGISTRY/REPOSITORY", Action.ADD_OCI_SOURCE),
             )
         values = {"hostname": address.hostname.ascii, "namespace": address.namespace, "type": address.type}
         text = self._filled(values)

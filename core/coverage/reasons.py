@@ -17,6 +17,7 @@ from lockwarden.core.evidence.platform_names import meant_platform
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.hints import Action, Hint, join_hints
 from lockwarden.core.values.platforms import Platform, by_popularity
 
 _NAMED: Final = 5
@@ -68,7 +69,7 @@ def absent(case: Case) -> Why:
     else:
         text = (case.package and case.package.detail) or "the source has this version, but not for this platform"
     if case.answer.source.is_origin and case.answer.ended_at in _NO_PROVIDER:
-        return Why(text, f"install from another source{f'; {case.answer.hint}' if case.answer.hint else ''}")
+        return Why(text, join_hints(("install from another source", case.answer.hint)))
     meant = meant_platform(case.platform, case.evidence.audit)
     rather = f"did you mean {meant}? If not, " if meant else ""
     remedy = f"{rather}install from another source, have the package put there, or choose a version that it has"
@@ -194,12 +195,17 @@ def _to_know(case: Case, expected: CoverageOutcome | None) -> str:
         return "look at the package by other means before you rely on it"
     if expected in {CoverageOutcome.REFUSED, CoverageOutcome.ACCEPTS_ANYTHING}:
         return _add(case)
-    return f"check again with “--platform {case.platform}”"
+    return Hint(f"check again with “--platform {case.platform}”", Action.CHECK_PLATFORM, platform=case.platform)
 
 
 def _add(case: Case, scheme: str = "") -> str:
     what = f"its {scheme}" if scheme else "its hashes"
-    return f"review the package and add {what} with “lockwarden lock --platform {case.platform}”"
+    return Hint(
+        f"review the package and add {what} with “lockwarden lock --platform {case.platform}”",
+        Action.REVIEW_AND_LOCK,
+        hashes=what,
+        platform=case.platform,
+    )
 
 
 def _find_out(case: Case) -> str:

@@ -22,6 +22,7 @@ from lockwarden.core.sources.port import OpenRelease, Source
 from lockwarden.core.system.allowance import AuditLimits, Total, begin_allowance
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -223,7 +224,11 @@ class _ReleaseAudit(Struct, dict=True):
 
     @property
     def _to_ask(self) -> str:
-        return "give it more time with --timeout" if self.out_of_time else "start the audit again"
+        return (
+            Hint("give it more time with --timeout", Action.RAISE_TIMEOUT)
+            if self.out_of_time
+            else "start the audit again"
+        )
 
     def _timeout_problem(self) -> Problem:
         unopened = [source.ref.id for source in self.sources if source.ref.id not in self.opened]
@@ -233,7 +238,10 @@ class _ReleaseAudit(Struct, dict=True):
             severity=Severity.WARNING,
             message=f"the audit of {self.release.address} {self.release.version} was ended after"
             f" {self.plan.limits.seconds:g} seconds, before everything was asked{silent}",
-            hint="what is missing stays unchecked; give it more time with --timeout, or look why a source is slow",
+            hint=Hint(
+                "what is missing stays unchecked; give it more time with --timeout, or look why a source is slow",
+                Action.RAISE_TIMEOUT_OR_INVESTIGATE,
+            ),
         )
 
     def _finding(self, source: Source) -> SourceAnswer:

@@ -23,6 +23,7 @@ from lockwarden.core.engine.source_spelling import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, Problem, SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import CLIENT_NAMES, Client
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -132,7 +133,10 @@ def not_served(address: ProviderAddress, reader: Client | None = None) -> Proble
         severity=Severity.WARNING,
         message=f"no installation method of the CLI configuration serves {address}, so nothing was asked, and {nobody}"
         " install it here",
-        hint=f"“lockwarden config {address}” shows all methods; name a source, such as --source direct, to check it",
+        hint=Hint(
+            f"“lockwarden config {address}” shows all methods; name a source, such as --source direct, to check it",
+            Action.ADD_SOURCE,
+        ),
     )
 
 

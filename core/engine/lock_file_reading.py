@@ -16,6 +16,7 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.opening import open_to_read
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileError
+from lockwarden.core.values.hints import Action, Hint
 
 _INIT: Final = "run tofu init or terraform init to make one, or name a lock file or a folder that has one"
 _LINK: Final = "repair the link, or name the file itself"
@@ -53,7 +54,12 @@ def _where_else(path: Path) -> str:
     below = first_below(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
     if below is None:
         return _INIT
-    return f"there is one below, {below}: take all below with --recursive (-r), or {_INIT}"
+    return Hint(
+        f"there is one below, {below}: take all below with --recursive (-r), or {_INIT}",
+        Action.SEARCH_RECURSIVELY,
+        path=below,
+        alternative=_INIT,
+    )
 
 
 def read_bytes(path: Path) -> bytes:

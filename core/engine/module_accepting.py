@@ -45,7 +45,7 @@ def accept_calls(
         tree = tree_of(listed)
         revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
         if why := why_not_locked(listed, tree, revision):
-            raise InputError(f"{listed.call.path}:{listed.call.line} is not locked: {why}", hint="leave it out")
+            raise InputError(f"{listed.call.path}:{listed.call.line} is not locked: " + why, hint="leave it out")
         files = tuple(sorted(tree.items())) if isinstance(tree, Mapping) else ()
         key = (listed.call.source, listed.call.version)
         entries.setdefault(

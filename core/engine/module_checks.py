@@ -26,10 +26,12 @@ from lockwarden.core.modules.pinning import Pinning
 from lockwarden.core.modules.resolution import Resolved, Unresolved
 from lockwarden.core.review.module_review import LockReview, ModuleReview
 from lockwarden.core.review.standards import Standards
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 
 _NOBODY: Final = Unresolved(
-    reason="nobody was asked, because of --offline", hint="leave --offline out to have its source asked"
+    reason="nobody was asked, because of --offline",
+    hint=Hint("leave --offline out to have its source asked", Action.QUERY_MODULE_ONLINE),
 )
 
 

@@ -14,6 +14,7 @@ from lockwarden.core.review.module_pinning import NOTHING_TO_PIN, pinned_source,
 from lockwarden.core.system.links import link_on_the_way
 from lockwarden.core.system.own_files import read_own_file, save_own_file
 from lockwarden.core.values.errors import FileChangedError, InputError, LockwardenError, OwnFileError, SaveError
+from lockwarden.core.values.hints import Action, Hint
 
 _ADDRESS = "module."
 
@@ -44,7 +45,8 @@ def wanted_calls(listings: Iterable[ModuleListing], addresses: Sequence[str]) ->
     for address, key in zip(addresses, keys, strict=True):
         if key not in known:
             raise InputError(
-                f"there is no module call at “{address[:200]}”", hint="lockwarden modules lists them with their names"
+                f"there is no module call at “{address[:200]}”",
+                hint=Hint("lockwarden modules lists them with their names", Action.LIST_MODULES),
             )
     return tuple(each for each in calls if each.key in keys)
 

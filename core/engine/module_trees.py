@@ -37,6 +37,7 @@ from lockwarden.core.system.programs import temporary_folder
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, NotThereError, SourceError
 from lockwarden.core.values.hashes import zh_of_digest
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.oci_references import Digest
 
 MAX_FETCHED: Final = 100
@@ -73,7 +74,9 @@ class PackageTrees:
         if isinstance(package, Unresolved):
             return package
         if self._offline:
-            return Unresolved(reason="nobody was asked, because of --offline", hint="leave --offline out")
+            return Unresolved(
+                reason="nobody was asked, because of --offline", hint=Hint("leave --offline out", Action.GO_ONLINE)
+            )
         if not _fits(package.source, revision):
             return Unresolved(reason=f"{revision} is no revision of such a source", hint=_ANEW)
         key = (package, revision)
@@ -126,7 +129,7 @@ class PackageTrees:
 
 
 _LOOK: Final = "whoever keeps the archive may have the earlier one"
-_ANEW: Final = "remove the block from the module lock and lock again"
+_ANEW: Final = Hint("remove the block from the module lock and lock again", Action.RELOCK_MODULE)
 
 
 def _tree(folder: Path, within: Sequence[str], revision: str, *, contents: bool) -> PackageTree:

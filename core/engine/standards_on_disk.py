@@ -22,6 +22,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.places import way_of
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.standards import StandardFile
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.line_ends import with_line_feeds
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -109,5 +110,5 @@ def _passed_over(searched: SearchedPolicy) -> Iterator[Problem]:
             code=ProblemCode.POLICY_OF_ANOTHER_USER,
             severity=Severity.WARNING,
             message=f"the policy {path} belongs to another user and does not count, so what it asks for is not known",
-            hint="take it over with chown, or name it: --policy FILE",
+            hint=Hint("take it over with chown, or name it: --policy FILE", Action.SELECT_POLICY),
         )

@@ -16,6 +16,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.standards import Standards
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.platforms import Platform, by_popularity
 
 _SILENT: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
@@ -77,7 +78,7 @@ def not_locked(review: Review, named: Iterable[Platform]) -> Iterator[NotLocked]
                 platform=platform,
                 heard=heard,
                 why="; ".join(dict.fromkeys(each for each in details if each)),
-                hint=_hint(platform, known, meant) if heard else "; ".join(hints) or _LATER,
+                hint=_hint(platform, known, meant) if heard else join_hints(hints) or _LATER,
             )
 
 

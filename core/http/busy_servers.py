@@ -11,10 +11,14 @@ from lockwarden.core.http.exchanges import HttpResponse, Stopwatch
 from lockwarden.core.http.retries import LONGEST_WAIT, Retry, limits_requests, pause_asked
 from lockwarden.core.http.server_words import quoted, words_in
 from lockwarden.core.values.errors import NoAnswerError, Stage
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import host_of
 
-_LIMITED: Final = "the server limits how often it is asked: try again after a while, or ask less at once with --jobs"
+_LIMITED: Final = Hint(
+    "the server limits how often it is asked: try again after a while, or ask less at once with --jobs",
+    Action.REDUCE_JOBS,
+)
 
 
 async def busy_server(

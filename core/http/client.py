@@ -36,6 +36,7 @@ from lockwarden.core.http.settings import HttpSettings
 from lockwarden.core.http.tape import LIVE, DocumentQuestion, Tape
 from lockwarden.core.http.tls import issuer_shown_by
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import first_url, host_of, readable, redacted
 
@@ -299,7 +300,7 @@ class HttpClient:
                 f"{redacted(first)} was not asked, because of --offline",
                 stage=stage,
                 code=ProblemCode.OFFLINE,
-                hint="leave --offline out to have it asked",
+                hint=Hint("leave --offline out to have it asked", Action.QUERY_ONLINE),
             )
         self._secrets |= unmistakable(secrets_of(headers))
         return HttpRequest(

@@ -14,9 +14,12 @@ from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, BodyNode
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InvalidAddressError
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.versions import Version
 
-RESOLVE: Final = "“lockwarden resolve” shows what each side locks, and writes what is confirmed of it"
+RESOLVE: Final = Hint(
+    "“lockwarden resolve” shows what each side locks, and writes what is confirmed of it", Action.RESOLVE_CONFLICT
+)
 """What helps with a file in which two sides stand."""
 _PROVIDER_ARGUMENTS: Final = ("version", "constraints", "hashes")
 _MISSING_LABELS: Final = {

@@ -28,6 +28,7 @@ from lockwarden.core.modules.resolution import (
 from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.errors import ModuleSourceError, NotThereError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.source_redaction import redacted_source
 from lockwarden.core.values.urls import redacted
 
@@ -93,7 +94,9 @@ class ModuleMeanings:
 
     async def _git(self, repository: GitRepository) -> Meant:
         if self._remotes is None:
-            return Unresolved(reason="nobody was asked, because of --offline", hint="leave --offline out")
+            return Unresolved(
+                reason="nobody was asked, because of --offline", hint=Hint("leave --offline out", Action.GO_ONLINE)
+            )
         found = await self._remotes.commit_of(repository)
         if isinstance(found, Unresolved):
             return found

@@ -31,6 +31,7 @@ from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics
 from lockwarden.core.hcl.writing import NamedValue, appended, block_text
 from lockwarden.core.values.errors import ModuleLockError, OwnFileEditError
 from lockwarden.core.values.hashes import h1_of_members
+from lockwarden.core.values.hints import Action, Hint
 
 _T = TypeVar("_T")
 MODULE_LOCK: Final = ".lockwarden/modules.hcl"
@@ -185,7 +186,9 @@ def _entry(block: BlockReader) -> LockedModule | None:
     h1 = block.text("h1", required=bool(files))
     if h1 is not None and h1.value != entry.h1:
         block.diagnostics.add(
-            h1.line, "the h1 is not that of the files below it", hint="remove the block and lock again"
+            h1.line,
+            "the h1 is not that of the files below it",
+            hint=Hint("remove the block and lock again", Action.REPAIR_MODULE_LOCK),
         )
     return entry
 

@@ -20,6 +20,7 @@ from lockwarden.core.oci.credentials import OciCredential, OciCredentialsLookup
 from lockwarden.core.oci.realms import Challenge, challenges_in, may_see_credentials, realm_objection, realm_url
 from lockwarden.core.oci.tokens import BearerToken, TokenRequest, basic, fetch_token
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import host_of, redacted
@@ -207,7 +208,11 @@ class Access:
             f" credentials{origin} were not sent there; without them, {said}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_WITHHELD,
-            hint=f"if {self._withheld_from} is to see them, name it: --token-host {self._withheld_from}",
+            hint=Hint(
+                f"if {self._withheld_from} is to see them, name it: --token-host {self._withheld_from}",
+                Action.ALLOW_TOKEN_HOST,
+                host=self._withheld_from,
+            ),
         )
 
     def _wants_password(self, credential: OciCredential | None, stage: Stage) -> SourceError:

@@ -8,6 +8,8 @@ from typing import TypeVar
 
 from msgspec import to_builtins
 
+from lockwarden.core.values.hints import encode_hint
+
 Bounded = TypeVar("Bounded")
 
 
@@ -37,7 +39,7 @@ class Room:
         kept: list[Bounded] = []
         full = False
         for item in items:
-            size = 0 if full else len(json.dumps(to_builtins(item)))
+            size = 0 if full else len(json.dumps(to_builtins(item, enc_hook=encode_hint)))
             full = full or size > self.left
             if full:
                 self.omitted[name] = self.omitted.get(name, 0) + 1

@@ -8,6 +8,8 @@ from typing import Any
 
 import msgspec
 
+from lockwarden.core.values.hints import encode_hint
+
 Json = dict[str, Any]
 
 
@@ -18,7 +20,7 @@ def json_text(document: msgspec.Struct | Json) -> str:
     Nor is there anything that the log of a CI job takes for a command: `##` can only be in a string, and no string
     begins a line.
     """
-    plain = msgspec.to_builtins(document)  # msgspec's own encoder refuses half a surrogate pair
+    plain = msgspec.to_builtins(document, enc_hook=encode_hint)  # msgspec's own encoder refuses half a surrogate pair
     text = json.dumps(plain, ensure_ascii=True)
     try:
         text = msgspec.json.format(text, indent=2)

@@ -9,11 +9,12 @@ from lockwarden.core.approvals.model import APPROVALS_FILE, Approvals
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.document_verdicts import DocumentVerdict
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
 
-SIGN: Final = "lockwarden approve-sign"
+SIGN: Final = Hint("lockwarden approve-sign", Action.SIGN_APPROVALS)
 _MOST_LINES: Final = 3
 """Void lines of a list that are told one by one."""
 
@@ -26,7 +27,7 @@ def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: P
             code=ProblemCode.APPROVALS_REPLAYED,
             severity=Severity.ERROR,
             message=f"the signature over {path} counts for nothing: {verdict.replayed}",
-            hint=f"take in what the base has, look at what remains, and sign again: {SIGN}",
+            hint="take in what the base has, look at what remains, and sign again: " + SIGN,
         )
     elif verdict.age_unknown:
         yield Problem(
@@ -50,7 +51,7 @@ def _not_good(verdict: DocumentVerdict, path: str) -> Problem:
 def _told(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
     match verdict.state:
         case EvidenceState.BAD:
-            hint = f"whoever signs looks at what it says now, and signs again: {SIGN}"
+            hint = "whoever signs looks at what it says now, and signs again: " + SIGN
             return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature over", hint
         case EvidenceState.UNSUPPORTED:
             code = ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED
@@ -72,7 +73,7 @@ def _told(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
             return code, Severity.WARNING, "a key that is not valid now has signed", "have it signed by a valid key"
         case _:
             code = ProblemCode.APPROVALS_SIGNATURE_UNUSABLE
-            return code, Severity.ERROR, "no usable signature is over", f"sign it again: {SIGN}"
+            return code, Severity.ERROR, "no usable signature is over", "sign it again: " + SIGN
 
 
 def _void_lines(policy: Policy) -> Iterator[Problem]:
@@ -109,5 +110,5 @@ def unsigned_warning(approvals: Approvals, ignored: int, policy: Policy) -> Prob
         code=ProblemCode.APPROVALS_NOT_SIGNED,
         severity=Severity.WARNING,
         message=f"{records} in {approvals.path} count for nothing: {rule} wants them signed by a key that it names",
-        hint=f"whoever may sign them does: {SIGN}",
+        hint="whoever may sign them does: " + SIGN,
     )

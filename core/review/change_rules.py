@@ -17,6 +17,7 @@ from lockwarden.core.review.near_names import NearName, foreign_letters, near_na
 from lockwarden.core.review.protection_rules import protection_changes
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.severity import Severity
 
 
@@ -132,9 +133,10 @@ def _about_a_swap(scheme: str, *, mended: bool, again: bool) -> str:
     if mended:
         return "taking them out mends the entry; whether what came in is right, its verdicts say"
     if again and scheme == H1:
-        return (
+        return Hint(
             "a lock file that is made on another platform swaps them; where both platforms are in use, add them:"
-            " lockwarden lock --platform OS_ARCH"
+            " lockwarden lock --platform OS_ARCH",
+            Action.LOCK_SWAPPED_PLATFORMS,
         )
     return "a version that stays the same keeps its hashes; find out who changed them and why before you merge"
 

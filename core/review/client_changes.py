@@ -9,6 +9,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes import BaseSide
 from lockwarden.core.values.clients import CLIENT_NAMES, Client
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -31,8 +32,13 @@ def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cl
         severity=Severity.NOTE if given else Severity.WARNING,
         message=f"the comment at the top names {_named(now)} and named {_named(side.client)} at {side.name}: the file"
         f" is judged by {by}",
-        hint="it says whose rules judge signatures and what entries of registry.terraform.io/hashicorp stand for; where"
-        f" {CLIENT_NAMES[other]} installs from now on, check with “--client {other}” as well",
+        hint=Hint(
+            "it says whose rules judge signatures and what entries of registry.terraform.io/hashicorp stand for; where"
+            f" {CLIENT_NAMES[other]} installs from now on, check with “--client {other}” as well",
+            Action.CHECK_OTHER_CLIENT,
+            client_name=CLIENT_NAMES[other],
+            client=other,
+        ),
     )
 
 

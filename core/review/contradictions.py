@@ -10,6 +10,7 @@ from lockwarden.core.evidence.observations import ComputedLocally, ReportedByReg
 from lockwarden.core.evidence.platform_names import meant_platform
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.evidence import Evidence
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -81,7 +82,11 @@ def _other_lists(evidence: Evidence) -> Iterator[Problem]:
             message=f"{source}, which {evidence.trusted_mirrors[source]} trusts in place of {evidence.origin_name}, "
             f"lists {', '.join(hashes[:_SHOWN])}{more} for {platform}, which {evidence.origin_name} does not have; "
             "its own package was not held against that",
-            hint=f"look at the package with --platform {platform}, and ask who runs the mirror why it differs",
+            hint=Hint(
+                f"look at the package with --platform {platform}, and ask who runs the mirror why it differs",
+                Action.INSPECT_MIRROR_PACKAGE,
+                platform=platform,
+            ),
             source=source,
         )
 

@@ -20,15 +20,16 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 ONE_IS_RIGHT: Final = "only one of the two can be right"
 # “lock” drops nothing, and no client does either: what is wrong stays beside what is added.
-_REMOVE: Final = "remove “hashes” from the entry, and “lockwarden lock” makes them anew"
-_ANEW: Final = f"{_REMOVE}; or go back to the version that they are of"
-_WHICH: Final = f"the origin registry knows which is wrong; there, {_REMOVE}"
+_REMOVE: Final = Hint("remove “hashes” from the entry, and “lockwarden lock” makes them anew", Action.REGENERATE_HASHES)
+_ANEW: Final = _REMOVE + "; or go back to the version that they are of"
+_WHICH: Final = "the origin registry knows which is wrong; there, " + _REMOVE
 
 
 class LockedElsewhere(Struct, frozen=True, kw_only=True):

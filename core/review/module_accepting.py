@@ -11,6 +11,7 @@ from lockwarden.core.modules.module_lock import MAX_FILES
 from lockwarden.core.modules.pinning import Pinning
 from lockwarden.core.modules.resolution import Resolved
 from lockwarden.core.review.module_findings import findings_of
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 
 _IN_THE_WAY: Final = frozenset(
@@ -56,7 +57,7 @@ def why_not_accepted(listed: ListedCall) -> str:
     if in_the_way is not None:
         return f"{in_the_way.message}; no acceptance changes that"
     if listed.resolution is None:
-        return "nobody asked what its source means today"
+        return Hint("nobody asked what its source means today", Action.QUERY_MODULES)
     known = isinstance(listed.resolution, Resolved)
     if not known and listed.installed is not InstalledState.INSTALLED:
         return _NEITHER

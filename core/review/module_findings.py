@@ -15,6 +15,7 @@ from lockwarden.core.modules.module_lock import HeldAgainst
 from lockwarden.core.modules.pinning import Classified, Pinning
 from lockwarden.core.modules.resolution import Resolved, Unresolved
 from lockwarden.core.review.exit_codes import ExitCode, code_for, code_of_finding, worst
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -23,10 +24,14 @@ _ELSEWHERE: Final = (
     " can read the file has it"
 )
 _AGAIN: Final = "tofu init installs it anew"
-_MOVED: Final = "find out who moved it and why; to accept it, remove its block from the module lock and lock again"
-_RELOCKED: Final = (
+_MOVED: Final = Hint(
+    "find out who moved it and why; to accept it, remove its block from the module lock and lock again",
+    Action.ACCEPT_MOVED_MODULE,
+)
+_RELOCKED: Final = Hint(
     "find out who moved it and why, and read what is new with lockwarden modules --diff; whoever may merge it past the"
-    " check accepts it"
+    " check accepts it",
+    Action.DIFF_MODULE,
 )
 
 
@@ -122,7 +127,7 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
                 code=ProblemCode.MODULE_NOT_LOCKED,
                 severity=Severity.ERROR,
                 message="the module lock has no entry for its source",
-                hint="when you have looked at it, lockwarden modules --lock adds one",
+                hint=Hint("when you have looked at it, lockwarden modules --lock adds one", Action.LOCK_MODULE),
             )
         return
     relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.counts
@@ -145,7 +150,10 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
             code=ProblemCode.MODULE_NOT_COMPARED,
             severity=Severity.WARNING,
             message=f"what is installed was not held against the module lock: {held.open}",
-            hint="remove its block from the module lock, install the module, and lock again",
+            hint=Hint(
+                "remove its block from the module lock, install the module, and lock again",
+                Action.INSTALL_AND_LOCK_MODULE,
+            ),
         )
 
 
@@ -195,7 +203,10 @@ def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
             code=ProblemCode.MODULE_LOCK_FALSE,
             severity=Severity.ERROR,
             message=f"what this change locks for its source is not true: {what}",
-            hint="remove the block, install the module anew, lock again, and look at what differs",
+            hint=Hint(
+                "remove the block, install the module anew, lock again, and look at what differs",
+                Action.REINSTALL_MODULE,
+            ),
         )
     if not today or not revision or files is FilesOfEntry.OPEN:
         what = "what it means today is not known"
@@ -207,7 +218,10 @@ def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
             code=ProblemCode.MODULE_LOCK_UNCHECKED,
             severity=Severity.WARNING,
             message=f"this change locks its source, and whether that is true is not known: {what}",
-            hint="lock it where its source answers: lockwarden modules --lock writes down what it means",
+            hint=Hint(
+                "lock it where its source answers: lockwarden modules --lock writes down what it means",
+                Action.LOCK_MODULE_REVISION,
+            ),
         )
     return ModuleFinding(
         code=ProblemCode.MODULE_LOCK_ADDED,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from lockwarden.core.modules.listing import ListedCall
 from lockwarden.core.modules.pinning import Pinning
 from lockwarden.core.modules.resolution import Resolved, Unresolved
+from lockwarden.core.values.hints import Action, Hint
 
 NOTHING_TO_PIN = frozenset({Pinning.LOCAL, Pinning.IMMUTABLE})
 """Classes of calls that are pinned as far as can be."""
@@ -30,7 +31,7 @@ def why_not_pinned(listed: ListedCall) -> str:
     if not listed.own:
         return "it stands in an installed module, which the client would replace"
     if today is None:
-        return "nobody asked what its source means today"
+        return Hint("nobody asked what its source means today", Action.QUERY_MODULES)
     if isinstance(today, Unresolved):
         return f"what its source means today is not known: {today.reason}"
     entry = None if listed.held_against is None else listed.held_against.entry

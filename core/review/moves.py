@@ -8,6 +8,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -47,7 +48,7 @@ def moved_problems(entry: LockedProvider) -> Iterator[Problem]:
             severity=Severity.ERROR,
             message=f"OpenTofu takes the entry for {entry.moved_from} as one for {entry.address} as well, with version"
             f" {entry.version} and without its hashes: init takes any package of that version",
-            hint="add its hashes, as “lockwarden lock” does"
+            hint=Hint("add its hashes, as “lockwarden lock” does", Action.LOCK_MOVED_PROVIDER)
             + ("" if entry.beside_old else "; init then removes the entry that nothing requires"),
         )
     if entry.read_as is not None:

@@ -10,6 +10,7 @@ from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Sourc
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.review.unsettled import hopeless, not_heard, open_at_mirror, open_packages, unsettled
 from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.platforms import Platform
 
 _NAMED: Final = 3
@@ -114,7 +115,7 @@ def what_settles(hash_: Hash, evidence: Evidence) -> str:
     if evidence.origin is None and not evidence.mirror_answered:
         return f"add the source “direct”, so that {evidence.origin_name} is asked"
     if nobody := _nobody_has_it(evidence):
-        return f"a source that has the release would settle it; {nobody}"
+        return "a source that has the release would settle it; " + nobody
     if hash_.scheme != H1 and evidence.origin_answered and not evidence.mirror_answered:
         return _for_the_list(evidence)
     claimed = {o.platform for o in evidence.observations(hash_) if o.platform is not None}
@@ -122,7 +123,7 @@ def what_settles(hash_: Hash, evidence: Evidence) -> str:
     likely = tuple(each for each in left if each[0] in claimed) or left
     unseen = [platform for platform, package in likely if package is None or package.outcome is Outcome.NOT_ASKED]
     if not likely and evidence.may_be_hidden and evidence.origin is not None:
-        return f"a source that has all of the release would settle it; {evidence.origin.hint or 'check the address'}"
+        return "a source that has all of the release would settle it; " + (evidence.origin.hint or "check the address")
     if not likely and hash_.scheme == ZH and any(_without_archive(evidence)):
         return "a source that has the package as an archive would settle it"
     if unseen or not likely:
@@ -131,12 +132,12 @@ def what_settles(hash_: Hash, evidence: Evidence) -> str:
         failed = [package for _, package in likely if package is not None and package.outcome is not Outcome.NOT_ASKED]
         if not failed:
             return f"downloading {what} would settle it"
-        return "; ".join((f"downloading {what} may settle it", *filter(None, [_hints(failed)])))
+        return join_hints((f"downloading {what} may settle it", _hints(failed)))
     return _after_failure(tuple(package for _, package in likely if package is not None))
 
 
 def _hints(answers: Iterable[SourceAnswer | PackageFacts]) -> str:
-    return "; ".join(dict.fromkeys(each.hint for each in answers if each.hint))
+    return join_hints(answer.hint for answer in answers)
 
 
 def _for_the_list(evidence: Evidence) -> str:

@@ -10,10 +10,11 @@ from lockwarden.core.review.change_kinds import Change, ChangeContext, ChangeKin
 from lockwarden.core.review.changes import EntryChange
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.severity import Severity
 
-_LOCK: Final = "“lockwarden lock” adds the hashes of the platforms that you name"
+_LOCK: Final = Hint("“lockwarden lock” adds the hashes of the platforms that you name", Action.LOCK_PLATFORMS)
 
 
 def protection_changes(
@@ -65,7 +66,10 @@ def _fewer(message: str) -> Change:
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint="if those platforms are still in use, add them: lockwarden lock --platform OS_ARCH",
+        hint=Hint(
+            "if those platforms are still in use, add them: lockwarden lock --platform OS_ARCH",
+            Action.LOCK_REMOVED_PLATFORMS,
+        ),
     )
 
 

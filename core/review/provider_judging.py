@@ -23,6 +23,7 @@ from lockwarden.core.review.standards import NO_STANDARDS, Standards, evidence_u
 from lockwarden.core.review.strictest import strictest
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -142,5 +143,8 @@ def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
             code=ProblemCode.REFUSES_EVERY_ARCHIVE,
             severity=Severity.ERROR,
             message=f"no hash of the entry for {entry.address} can ever match, so every client refuses every archive",
-            hint="put the right hashes in their place: “lockwarden lock” adds what the sources can vouch for",
+            hint=Hint(
+                "put the right hashes in their place: “lockwarden lock” adds what the sources can vouch for",
+                Action.REPLACE_HASHES,
+            ),
         )

@@ -29,11 +29,13 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.policy.model import OtherKey, Policy
 from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 _REFUSED: Final = "it stands in evidence that nobody whom you named has signed"
-HOW_TO_VOUCH: Final = (
-    "have its maker sign it, and name their key with --evidence-signers; or pin the providers' keys in the policy"
+HOW_TO_VOUCH: Final = Hint(
+    "have its maker sign it, and name their key with --evidence-signers; or pin the providers' keys in the policy",
+    Action.TRUST_EVIDENCE_SIGNER,
 )
 _PACKAGE: Final = "what it holds is the word of whoever made the evidence, which nobody whom you named has signed"
 

@@ -19,6 +19,7 @@ from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.review.open_questions import open_questions
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -184,9 +185,13 @@ def _without_signature(
         code=ProblemCode.SIGNATURE_REQUIRED,
         severity=Severity.ERROR,
         message=f"no {scheme} signature that counts covers {lacking}, and {requirement.rule} requires one",
-        hint="record approvals of the hashes, and have them signed: lockwarden approve-sign"
+        hint=Hint(
+            "record approvals of the hashes, and have them signed: lockwarden approve-sign", Action.APPROVE_AND_SIGN
+        )
         if scheme in DOCUMENT_SCHEMES
-        else "see which signatures were found and why they do not count: lockwarden keys",
+        else Hint(
+            "see which signatures were found and why they do not count: lockwarden keys", Action.INSPECT_SIGNATURES
+        ),
     )
 
 
@@ -197,7 +202,7 @@ def _schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[
                 code=ProblemCode.SCHEME_REQUIRED,
                 severity=Severity.ERROR,
                 message=f"the entry for {entry.address} has no usable {scheme} hash, which {requirement.rule} requires",
-                hint="“lockwarden lock” adds what the sources can vouch for",
+                hint=Hint("“lockwarden lock” adds what the sources can vouch for", Action.LOCK_HASHES),
             )
 
 
@@ -220,7 +225,9 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
                     code=ProblemCode.PLATFORM_REQUIRED,
                     severity=Severity.ERROR,
                     message=f"no {what} is locked, which {requirement.rule} requires",
-                    hint=f"“lockwarden lock --platform {platform}” adds it",
+                    hint=Hint(
+                        f"“lockwarden lock --platform {platform}” adds it", Action.LOCK_PLATFORM, platform=platform
+                    ),
                 )
             elif absent:
                 yield Problem(
@@ -247,7 +254,7 @@ def _to_know(platform: Platform, evidence: Evidence) -> str:
         return package.hint or "ask again when the source gives out its package"
     if origin is not None and origin.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
         return origin.hint or "ask again when the source answers"
-    return f"look at that platform, too: --platform {platform}"
+    return Hint(f"look at that platform, too: --platform {platform}", Action.CHECK_REQUIRED_PLATFORM, platform=platform)
 
 
 def _unchecked(hash_: Hash, evidence: Evidence) -> bool:

@@ -25,6 +25,7 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InputError, InvalidAddressError, InvalidVersionError
 from lockwarden.core.values.hashes import H1, Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
@@ -235,7 +236,11 @@ def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -
     """Platforms of which only another version had an `h1`."""
     before = _platforms(row for each in candidates for row in each.review.rows if row.locked)
     for lost in sorted(before - _platforms(kept)):
-        yield f"no h1 of {lost} is locked any more; “lockwarden lock --platform {lost}” adds it"
+        yield Hint(
+            f"no h1 of {lost} is locked any more; “lockwarden lock --platform {lost}” adds it",
+            Action.LOCK_LOST_PLATFORM,
+            platform=lost,
+        )
 
 
 def _platforms(rows: Iterable[HashRow]) -> frozenset[Platform]:

@@ -199,7 +199,7 @@ def _advice(hash_: Hash, evidence: Evidence) -> Reason:
     )
     if evidence.origin is not None and evidence.origin.outcome is Outcome.NOT_THERE:
         remedy = evidence.origin.hint or "check the address and the version"
-        text = f"{remedy}; a hash of a release that {evidence.origin_name} does not have need not be a wrong one"
+        text = remedy + f"; a hash of a release that {evidence.origin_name} does not have need not be a wrong one"
     elif mirrors:
         text = f"drop it, or ask who runs {', '.join(mirrors)} why the package differs from the origin's"
     else:

@@ -10,11 +10,12 @@ from lockwarden.core.evidence.source_answers import Outcome, SourceRef
 from lockwarden.core.sources.absent_release import AbsentRelease
 from lockwarden.core.sources.port import OpenRelease
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 _WHY: Final = "with --offline, nobody is asked over the network"
-ASK: Final = "leave --offline out to have it asked"
+ASK: Final = Hint("leave --offline out to have it asked", Action.QUERY_ONLINE)
 """What helps where nobody was asked, because that is what the operator wanted."""
 
 

@@ -8,6 +8,7 @@ from typing import Generic, Self, TypeVar
 from lockwarden.core.store.package_files import READ_SIZE, ArrivingFile
 from lockwarden.core.system.blocking import in_thread
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 
 _T = TypeVar("_T")
@@ -116,7 +117,10 @@ def not_stored(error: OSError) -> SourceError:
         f"the package cannot be stored: {error.strerror}",
         stage=Stage.PACKAGE,
         code=ProblemCode.STORE_FAILED,
-        hint="make room on its disk (XDG_CACHE_HOME names the folder), or leave it out with --no-cache",
+        hint=Hint(
+            "make room on its disk (XDG_CACHE_HOME names the folder), or leave it out with --no-cache",
+            Action.FREE_CACHE_SPACE,
+        ),
     )
 
 

@@ -34,6 +34,7 @@ from lockwarden.core.store.user_key import UserKey
 from lockwarden.core.system.blocking import stoppable
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hashes import ZH, Hash, zh_of_digest
+from lockwarden.core.values.hints import Action, Hint
 
 _T = TypeVar("_T")
 _REMOVALS: Final = 100
@@ -122,7 +123,10 @@ class PackageStore:
         except OSError as error:
             raise InputError(
                 f"the package store in “{self._folder}” cannot be used: {error.strerror}",
-                hint="set XDG_CACHE_HOME to a folder that you may write to, or leave it out with --no-cache",
+                hint=Hint(
+                    "set XDG_CACHE_HOME to a folder that you may write to, or leave it out with --no-cache",
+                    Action.MOVE_CACHE,
+                ),
             ) from error
         self._packages = packages
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from lockwarden.core.values.errors import InvalidFingerprintError
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.late_patterns import LatePattern
 
 _KEY_ID_LENGTHS: Final = frozenset({8, 16})
@@ -17,7 +18,7 @@ _GROUPS: Final = LatePattern(r"[0-9A-Fa-f]{4}(?: {1,2}[0-9A-Fa-f]{4})+")
 """As our screens print them; GnuPG puts two spaces into the middle."""
 _DIGITS: Final = LatePattern(r"(?:0[xX])?(?P<digits>[0-9A-Fa-f]+)")
 _SHOWN: Final = 100
-_WHERE: Final = "write the full fingerprint; lockwarden keys prints it"
+_WHERE: Final = Hint("write the full fingerprint; lockwarden keys prints it", Action.SHOW_FINGERPRINT)
 
 
 def read_fingerprint(text: str, *, known: Iterable[str] = ()) -> str:

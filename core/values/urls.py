@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import BadAnswerError, InvalidAddressError, Stage
 from lockwarden.core.values.go_addresses import read_url
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -39,7 +40,7 @@ _PLAIN: Final = "it is plain http"
 _ASK: Final = "ask who runs the server that answered so"
 _HINTS: Final = {
     _USER_INFORMATION: "take it out of the URL; a token goes into a credentials block of the CLI configuration",
-    _PLAIN: "only https is used; plain http needs a loopback address or --insecure-http",
+    _PLAIN: Hint("only https is used; plain http needs a loopback address or --insecure-http", Action.ALLOW_HTTP),
 }
 _ESCAPED_BY_GO: Final = {b"\\": b"%5C", b"^": b"%5E", b"|": b"%7C"}
 _IPAddress = ipaddress.IPv4Address | ipaddress.IPv6Address

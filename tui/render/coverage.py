@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import Final
 
 from textual.content import Content
@@ -11,6 +11,7 @@ from textual.content import Content
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.hints import Hint
 from lockwarden.tui.render.prose import QUIET, advice, hanging, sentence
 from lockwarden.tui.render.styles import DASH, Hue, Look
 from lockwarden.tui.render.text import cells, plain, shorten, spaced
@@ -116,11 +117,18 @@ def _places(alike: list[Coverage]) -> str:
 
 def _remedies(alike: list[Coverage], width: int) -> Iterator[Content]:
     """What to do, once where it is the same but for the platform."""
-    by_shape: dict[str, list[Coverage]] = {}
+    by_shape: dict[Hashable, list[Coverage]] = {}
     for each in alike:
         if each.remedy:
-            by_shape.setdefault(each.remedy.replace(str(each.platform), ""), []).append(each)
+            by_shape.setdefault(_identify_action(each.remedy), []).append(each)
     for group in by_shape.values():
         others = len({each.remedy for each in group}) > 1
         likewise = "; likewise for the other platforms" if others else ""
-        yield from advice(f"{group[0].remedy}{likewise}", width)
+        yield from advice(group[0].remedy + likewise, width)
+
+
+def _identify_action(hint: str) -> Hashable:
+    """Return a key that is equal for hints that differ only in their platform."""
+    if isinstance(hint, Hint) and hint.action is not None:
+        return hint.action, frozenset(item for item in hint.arguments.items() if item[0] != "platform")
+    return hint

@@ -15,6 +15,7 @@ from lockwarden.core.review.sentences import Tone
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.errors import InputError, LockwardenError, NotThereError
+from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.oci_templates import repository_of
 from lockwarden.tui.render.prose import QUIET, advice, sentence
@@ -84,7 +85,7 @@ def not_found(error: LockwardenError) -> RepositoryList:
     """Why there is no list: that a registry does not offer one is a fact about it, anything else went wrong."""
     if isinstance(error, NotThereError):
         return RepositoryList(look=TONES[Tone.NOTE], message=error.message, hint=error.hint or _BY_NAME)
-    hint = f"{error.hint}; {_AGAIN}" if error.hint else _AGAIN
+    hint = join_hints((error.hint, _AGAIN))
     return RepositoryList(look=OUTCOMES[Outcome.NO_ANSWER], message=error.message, hint=hint, final=False)
 
 

@@ -15,6 +15,7 @@ from lockwarden.core.review.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.sentences import fingerprint_groups
 from lockwarden.core.review.trusted_keys import is_distrusted, is_trusted, key_trust
 from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureState
 from lockwarden.tui.render.advice import on_screen
 from lockwarden.tui.render.prose import QUIET, hanging, heading, labelled, sentence
@@ -225,7 +226,7 @@ def _unknown_issuer_detail(seen: UnknownIssuer, width: int) -> Iterator[Content]
 def keyless_detail(keyless: Keyless, width: int) -> Content:
     """Why a release has no key."""
     if keyless.outcome is not Outcome.ANSWERED:
-        advice = f"whether anybody signed it is not known{f'; {keyless.hint}' if keyless.hint else ''}"
+        advice = join_hints(("whether anybody signed it is not known", keyless.hint))
         rows = [*sentence(OUTCOMES[keyless.outcome], f"No key known for {keyless.name}: {keyless.why}", width)]
         return lines(*rows, *hanging(Content("→ "), plain(on_screen(advice), QUIET), width))
     advice = "nobody's signature stands behind its hashes; ask the provider's maintainers to publish their key"

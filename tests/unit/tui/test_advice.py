@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import ast
+import json
 import re
 from collections.abc import Iterable, Iterator
 from contextvars import copy_context
+from copy import deepcopy
 from functools import cache
 from pathlib import Path
 from typing import Final
 
+import msgspec
 import pytest
 from builders.audits import ADDRESS, VERSION, h1, zh
 from builders.reviews import review
@@ -17,18 +20,19 @@ from msgspec.structs import replace
 from textual.content import Content
 
 from lockwarden.cli.main import lockwarden
+from lockwarden.core.bundles.model import ErrorRecord
 from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.reports.meaning_tables.modules import MODULES
-from lockwarden.core.reports.meaning_tables.registry_metadata import REGISTRY_METADATA
-from lockwarden.core.reports.meanings import meaning_of
+from lockwarden.core.reports.json_text import json_text
 from lockwarden.core.review.sentences import Reason, Tone
-from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
+from lockwarden.core.values.hints import Action, Hint, join_hints
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.keymap import BY_NAME
 from lockwarden.tui.render.advice import KEYS, on_screen, use_keys, with_keys
+from lockwarden.tui.render.hint_templates import TEMPLATES
 from lockwarden.tui.render.prose import advice
-from lockwarden.tui.render.reasons import Remark, problems, reasons, remarks
+from lockwarden.tui.render.reasons import problems, reasons
 from lockwarden.tui.render.review import render_placeholder
 from lockwarden.tui.render.text import lines
 from lockwarden.tui.state.placeholders import unreadable
@@ -45,9 +49,7 @@ COMMAND_LINE: Final = re.compile(
     rf"(?<![\w-])(?:{OPTIONS})(?![\w=-])|\blockwarden (?:{'|'.join(lockwarden.commands)})\b"
 )
 """An option of ours, or a command."""
-ANEW: Final = re.compile(r"\block again\b")
-"""What is done with the module lock at a command line, where a key accepts."""
-MAY_ADVISE: Final = re.compile(r"--|lockwarden(?!\.)|\bagain\b")
+MAY_ADVISE: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(")
 """What stands in every file that has such a sentence, however its sentences are put together; others are not parsed."""
 NOT_ON_THE_SCREEN: Final = (
     "core/engine/options.py",  # what is wrong with an option is told where it was written
@@ -71,90 +73,82 @@ NOT_ON_THE_SCREEN: Final = (
 )
 
 
-def texts(top: str = "core") -> Iterator[tuple[str, str]]:
-    """Every sentence of a folder that has words of the command line, with its file; what is filled in is `x`."""
-    for path in sorted((ROOT / top).rglob("*.py")):
-        name = path.relative_to(ROOT).as_posix()
-        if name.startswith(NOT_ON_THE_SCREEN):
-            continue
-        source = path.read_text(encoding="utf-8")
-        if not MAY_ADVISE.search(source):
-            continue
-        tree = ast.parse(source)
-        inner = {id(part) for each in ast.walk(tree) if isinstance(each, ast.JoinedStr) for part in ast.walk(each)}
-        documented = {id(each.value) for each in ast.walk(tree) if isinstance(each, ast.Expr)}
-        for each in ast.walk(tree):
-            text = ""
-            if isinstance(each, ast.JoinedStr):
-                text = "".join(str(part.value) if isinstance(part, ast.Constant) else "x" for part in each.values)
-            elif isinstance(each, ast.Constant) and isinstance(each.value, str) and id(each) not in inner | documented:
-                text = each.value
-            if COMMAND_LINE.search(text) or (ANEW.search(text) and "modul" in name):
-                yield name, text
+NAMED_IN_MESSAGES: Final = frozenset({"--offline", "--client"})
+"""Options that a message may name as the reason for a result."""
 
 
 @cache
-def found() -> tuple[tuple[str, str], ...]:
-    """Those of the core, which takes a while, and so not in every process that only looks for tests."""
-    return tuple(sorted({*texts()}))
+def parse_sources(package: str) -> dict[str, ast.Module]:
+    """Parse the files of a package that may contain a hint."""
+    sources = {path.relative_to(ROOT).as_posix(): path.read_text("utf-8") for path in (ROOT / package).rglob("*.py")}
+    return {name: ast.parse(source) for name, source in sources.items() if MAY_ADVISE.search(source)}
 
 
-def test_the_sentences_of_the_core_are_found() -> None:
-    assert len(found()) > 15
-    assert {"core/coverage/reasons.py", "core/sources/offline.py"} <= {name for name, _ in found()}
-    assert {"core/review/module_findings.py", "core/module_packages/meanings.py"} <= {name for name, _ in found()}
+def is_hint(node: ast.AST) -> bool:
+    return isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "Hint"
 
 
-def test_the_screens_themselves_have_no_word_of_the_command_line() -> None:
-    assert [each for each in texts("tui") if each[0] != "tui/render/advice.py"] == []
+def find_cli_terms(node: ast.AST, allowed: frozenset[str] = frozenset()) -> Iterator[str]:
+    """Yield the options and commands that occur outside of docstrings and `Hint` calls."""
+    if is_hint(node) or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):
+        return
+    if isinstance(node, ast.keyword) and node.arg == "hint":
+        allowed = frozenset()
+    if isinstance(node, ast.Constant) and isinstance(node.value, str):
+        yield from set(COMMAND_LINE.findall(node.value)) - allowed
+    for child in ast.iter_child_nodes(node):
+        yield from find_cli_terms(child, allowed)
 
 
-def test_each_sentence_that_has_words_of_the_command_line_has_a_counterpart() -> None:
-    for name, text in found():
-        assert COMMAND_LINE.search(on_screen(text)) is None, (name, text)
-        assert "modul" not in name or ANEW.search(on_screen(text)) is None, (name, text)
+def test_tui_text_names_no_cli_option() -> None:
+    for name, tree in parse_sources("tui").items():
+        assert name == "tui/render/hint_templates.py" or not list(find_cli_terms(tree)), name
 
 
-def test_the_advice_for_every_problem_names_keys() -> None:
-    for code in (each for each in ProblemCode if each not in {*MODULES, *REGISTRY_METADATA}):
-        meaning = meaning_of(code)
-        told = Problem(code=code, severity=Severity.ERROR, message=meaning.sense, hint=meaning.advice)
-        shown = lines(*remarks([Remark.of(told)], 200)).plain
-        assert COMMAND_LINE.search(shown) is None, code
-        assert meaning.sense[:20] in shown
+def test_hints_that_name_a_cli_option_have_an_action() -> None:
+    assert list(find_cli_terms(ast.parse('fail(hint="omit --offline")'), NAMED_IN_MESSAGES)) == ["--offline"]
+    for name, tree in parse_sources("core").items():
+        assert name.startswith(NOT_ON_THE_SCREEN) or not list(find_cli_terms(tree, NAMED_IN_MESSAGES)), name
 
 
-@pytest.mark.parametrize(
-    ("text", "shown"),
-    [
-        ("check again with “--platform linux_amd64”", "s looks at linux_amd64, too"),
-        (
-            "review the package and add its h1 with “lockwarden lock --platform linux_amd64”",
-            "review the package and add its h1: s looks at linux_amd64, a accepts what is suggested, w writes it",
-        ),
-        (
-            "“lockwarden lock” adds what the sources can vouch for",
-            "a accepts what the sources can vouch for, w writes it",
-        ),
-        ("leave --offline out to have it asked", "begin the review anew with the network to have it asked"),
-        (
-            "unset GIT_DIR for this command, or leave --base out",
-            "unset GIT_DIR for this command, or choose another base with b",
-        ),
-        (
-            "find out who moved it and why; to accept it, remove its block from the module lock and lock again",
-            "find out who moved it and why; d shows what is new, a accepts it as it is today",
-        ),
-        ("begin it without --read-only, or serve it with --write", "begin the review anew as one that may write"),
-        ("with -lockfile=readonly init fails", "with -lockfile=readonly init fails"),
-        ("“git sparse-checkout disable” brings it back", "“git sparse-checkout disable” brings it back"),
-    ],
-)
-def test_the_key_is_named_that_does_it_and_other_programs_keep_their_words(text: str, shown: str) -> None:
-    assert on_screen(text) == shown
+def test_every_hint_renders_without_its_cli_text() -> None:
+    used = set()
+    for tree in (*parse_sources("core").values(), *parse_sources("cli").values()):
+        for node in ast.walk(tree):
+            if isinstance(node, ast.Call) and is_hint(node) and len(node.args) == 2:
+                action = Action[ast.unparse(node.args[1]).removeprefix("Action.")]
+                arguments = {str(keyword.arg): f"<{keyword.arg}>" for keyword in node.keywords}
+                rendered = on_screen(Hint("CLI TEXT", action, **arguments))
+                assert not re.search("CLI TEXT|⟨", rendered), action
+                assert all(value in rendered for value in arguments.values()), action
+                used.add(action)
+    assert used == set(Action) == set(TEMPLATES)
 
 
-HINT: Final = "give it more time with --timeout"
+def test_plain_text_is_never_rewritten() -> None:
+    text = "the server says: give it more time with --timeout ⟨write⟩"
+    assert on_screen(text) == on_screen(Hint(text)) == text
+
+
+def test_arguments_are_not_expanded() -> None:
+    assert "⟨write⟩{name}" in on_screen(Hint("text", Action.UNSET_VARIABLE, name="⟨write⟩{name}"))
+
+
+HINT: Final = Hint("give it more time with --timeout", Action.RAISE_TIMEOUT)
+
+
+def test_action_survives_concatenation_and_copying() -> None:
+    joined = join_hints(["first", "", "(" + HINT + ")", "first"])
+    assert joined == f"first; ({HINT})"
+    assert on_screen(joined) == on_screen(deepcopy(joined)) == f"first; ({on_screen(HINT)})"
+
+
+def test_hint_is_serialised_as_cli_text() -> None:
+    assert json.loads(json_text({"hint": HINT})) == {"hint": "give it more time with --timeout"}
+    error = NoAnswerError("timeout", stage=Stage.PACKAGE, hint=HINT)
+    assert json.loads(msgspec.json.encode(ErrorRecord.of(error, error.message, error.hint)))["hint"] == HINT
+    with pytest.raises(TypeError):
+        json_text({"hint": object()})
 
 
 def told_by_a_problem() -> Iterable[Content]:
@@ -179,22 +173,17 @@ def told_in_the_place_of_a_review() -> Iterable[Content]:
 def test_wherever_it_is_shown_it_names_the_key(tell: object) -> None:
     assert callable(tell)
     shown = lines(*tell()).plain
-    assert "ask again with r" in shown
-    assert COMMAND_LINE.search(shown) is None
+    assert on_screen(HINT) in shown
+    assert HINT not in shown
 
 
-def test_advice_names_the_keys_that_a_person_chose() -> None:
-    def told() -> tuple[str, str]:
-        use_keys({"review.ask_again": "ctrl+r, f5", "review.base": "plus", "modules.accept": "backslash"})
-        return (
-            on_screen("Give it more time with --timeout, or leave --base out"),
-            on_screen("lockwarden modules --lock adds one") + with_keys(", ⟨sources⟩ ⟨no key⟩"),
-        )
-
-    ran, accepted = copy_context().run(told)
-    assert ran == "Give it more time where the review begins, or ask again with ^r, or choose another base with +"
-    assert accepted == "\\ adds one, s ⟨no key⟩"
-    assert on_screen("leave --base out") == "choose another base with b"
+@pytest.mark.parametrize(("binding", "key"), [("ctrl+r, f5", "^r"), ("plus", "+"), ("backslash", "\\"), ("{", "{")])
+def test_hints_name_the_configured_key(binding: str, key: str) -> None:
+    context = copy_context()
+    context.run(use_keys, {"review.ask_again": binding})
+    assert context.run(on_screen, HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", key)
+    assert context.run(with_keys, "⟨sources⟩ ⟨no key⟩") == "s ⟨no key⟩"
+    assert on_screen(HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", "r")
 
 
 def test_the_keys_that_advice_names_are_those_of_the_bindings() -> None:

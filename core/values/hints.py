@@ -1,0 +1,108 @@
+"""Hints that carry an action, so that the TUI can name a key where the CLI names a command or an option."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from enum import Enum, auto
+from typing import Self
+
+
+class Action(Enum):
+    """What a hint tells the user to do. The TUI has one template for each member."""
+
+    ACCEPT_MOVED_MODULE = auto()
+    ADD_OCI_SOURCE = auto()
+    ADD_SOURCE = auto()
+    ALLOW_HTTP = auto()
+    ALLOW_TOKEN_HOST = auto()
+    APPROVE_AND_SIGN = auto()
+    CHECK_OTHER_CLIENT = auto()
+    CHECK_PLATFORM = auto()
+    CHECK_REQUIRED_PLATFORM = auto()
+    DIFF_MODULE = auto()
+    FREE_CACHE_SPACE = auto()
+    GO_ONLINE = auto()
+    INSPECT_MIRROR_PACKAGE = auto()
+    INSPECT_SIGNATURES = auto()
+    INSTALL_AND_LOCK_MODULE = auto()
+    LIST_MODULES = auto()
+    LOCK_HASHES = auto()
+    LOCK_LOST_PLATFORM = auto()
+    LOCK_MODULE = auto()
+    LOCK_MODULE_REVISION = auto()
+    LOCK_MOVED_PROVIDER = auto()
+    LOCK_PLATFORM = auto()
+    LOCK_PLATFORMS = auto()
+    LOCK_REMOVED_PLATFORMS = auto()
+    LOCK_SWAPPED_PLATFORMS = auto()
+    MOVE_CACHE = auto()
+    MOVE_CONFIG_OUTSIDE = auto()
+    MOVE_FILE_OUTSIDE = auto()
+    QUERY_MODULES = auto()
+    QUERY_MODULE_ONLINE = auto()
+    QUERY_ONLINE = auto()
+    RAISE_TIMEOUT = auto()
+    RAISE_TIMEOUT_OR_INVESTIGATE = auto()
+    REDUCE_JOBS = auto()
+    REGENERATE_HASHES = auto()
+    REINSTALL_MODULE = auto()
+    RELOCK_MODULE = auto()
+    REPAIR_MODULE_LOCK = auto()
+    REPLACE_HASHES = auto()
+    RESOLVE_CONFLICT = auto()
+    RESTART_WRITABLE = auto()
+    REVIEW_AND_LOCK = auto()
+    SEARCH_RECURSIVELY = auto()
+    SELECT_POLICY = auto()
+    SHOW_FINGERPRINT = auto()
+    SIGN_APPROVALS = auto()
+    TRUST_EVIDENCE_SIGNER = auto()
+    UNSET_VARIABLE = auto()
+
+
+class Hint(str):
+    """The CLI text of a hint, with the action and the arguments from which the TUI builds its own text.
+
+    `+` and `join_hints` preserve the action. Other string operations, including f-strings and `str()`, return
+    only the CLI text.
+    """
+
+    __slots__ = ("action", "arguments", "parts")
+
+    action: Action | None
+    arguments: dict[str, str]
+    parts: tuple[str, ...]
+    """The operands, if this hint is the result of `+`."""
+
+    def __new__(cls, text: str, action: Action | None = None, **arguments: object) -> Self:
+        """Attach an action and its template arguments to the CLI text."""
+        hint = super().__new__(cls, text)
+        hint.action = action
+        hint.arguments = {name: str(value) for name, value in arguments.items()}
+        hint.parts = ()
+        return hint
+
+    def __add__(self, other: str) -> Hint:
+        return _concatenate(self, other)
+
+    def __radd__(self, other: str) -> Hint:
+        return _concatenate(other, self)
+
+
+def _concatenate(*parts: str) -> Hint:
+    hint = Hint("".join(parts))
+    hint.parts = parts
+    return hint
+
+
+def join_hints(hints: Iterable[str]) -> str:
+    """Join the distinct, non-empty hints with semicolons, preserving their actions."""
+    parts = [part for hint in dict.fromkeys(hints) if hint for part in ("; ", hint)][1:]
+    return _concatenate(*parts) if any(isinstance(part, Hint) for part in parts) else "".join(parts)
+
+
+def encode_hint(value: object) -> str:
+    """Serialise a hint as its CLI text. Pass this as `enc_hook` to msgspec, which rejects subclasses of `str`."""
+    if not isinstance(value, Hint):
+        raise TypeError(f"cannot serialise {type(value).__name__}")
+    return str(value)
