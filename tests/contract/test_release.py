@@ -119,3 +119,11 @@ def test_lists_of_different_packages_are_not_joined() -> None:
     ]
     with pytest.raises(ValueError, match="a-b==2"):
         sbom.joined(one, {"components": [{"name": "a-b", "version": "2"}]})
+
+
+def test_sbom_ignores_a_version_pinned_for_another_platform() -> None:
+    older, newer = ({"name": "a", "version": version, "externalReferences": [version]} for version in "12")
+    pins = {"components": [older, newer]}
+    assert sbom.joined(pins, {"components": [{"name": "a", "version": "2"}]}) == {"components": [newer]}
+    with pytest.raises(ValueError, match="a==1"):
+        sbom.joined(pins, {"components": []})
