@@ -9,6 +9,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hints import Action, Hint
+from lockwarden.tui.state.ports import (
+    ConflictReader,
+    ModuleReader,
+    StandardsReader,
+)
 
 if TYPE_CHECKING:
     from lockwarden.core.engine.source_spelling import SourceSpec
@@ -21,14 +26,13 @@ class ReadOnlyError(InputError):
 
 def read_only(setup: ReviewSetup) -> ReviewSetup:
     """The same review without a way to write a file or to start a program, with another base, too."""
-    title = setup.title or (str(setup.paths[0]) if len(setup.paths) == 1 else "")
     return replace(
         setup,
-        title=title and f"{title} (read only)",
+        title_note=" (read only)",
         save=_refused,
-        store=_Reading(setup.store),
-        modules=None if setup.modules is None else _Reading(setup.modules),
-        conflicts=None if setup.conflicts is None else _Reading(setup.conflicts),
+        store=_Reading(setup.store, StandardsReader),
+        modules=None if setup.modules is None else _Reading(setup.modules, ModuleReader),
+        conflicts=None if setup.conflicts is None else _Reading(setup.conflicts, ConflictReader),
         programs=None,
         held_to=None if setup.held_to is None else _held_to(setup.held_to),
     )
@@ -42,13 +46,18 @@ def _held_to(begin: HoldTo) -> HoldTo:
 
 
 class _Reading:
-    """A port whose methods that write, which are called `save` and so on, are refused; all others are its own."""
+    """Exposes the members of a port that its reader protocol declares. Any other method raises ReadOnlyError."""
 
-    def __init__(self, port: Any) -> None:
-        self._port = port
+    def __init__(self, port: object, reader: type) -> None:
+        vars(self).update(_port=port, _allowed={*vars(reader), *reader.__annotations__})
 
     def __getattr__(self, name: str) -> Any:
-        return _refused if name.startswith("save") else getattr(self._port, name)
+        return getattr(self._port, name) if name in self._allowed else _refused
+
+    def __setattr__(self, name: str, value: object) -> None:
+        if name not in self._allowed:
+            _refused()
+        setattr(self._port, name, value)
 
 
 def _refused(*_: object, **__: object) -> NoReturn:

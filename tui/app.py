@@ -182,7 +182,7 @@ class LockwardenApp(App[int]):
     @property
     def lock_file_title(self) -> str:
         """What the screen calls the selected file."""
-        return self.setup.title or str(self.files.current)
+        return (self.setup.title or str(self.files.current)) + self.setup.title_note
 
     def show(self, files: Files) -> None:
         """Another moment of the files: what every screen shows."""

@@ -93,9 +93,14 @@ def read_options(given: GivenOptions, *, directory: Path, current: Platform) -> 
     """
     hosts = insecure_hosts(given.insecure_http)
     specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in given.source)
+    sources = tuple(dict.fromkeys(specs))
+    try:
+        platforms = platform_choice(given.platform or (AUTO,), current=current)
+    except InvalidPlatformError as error:
+        raise InvalidPlatformError(f"--platform: {error.message}", hint=error.hint) from error
     return AuditOptions(
-        sources=tuple(dict.fromkeys(specs)),
-        platforms=platform_choice(given.platform or (AUTO,), current=current),
+        sources=sources,
+        platforms=platforms,
         offline=given.offline,
         keep_cache=not given.no_cache,
         fresh=given.fresh,
@@ -144,7 +149,7 @@ def _platform(word: str) -> Platform:
         return Platform.parse(word)
     except InvalidPlatformError as error:
         raise InvalidPlatformError(
-            f"--platform: {error.message}", hint=f"{error.hint}; “{EVERY}” is every platform, “{AUTO}” the default"
+            error.message, hint=f"{error.hint}; “{EVERY}” is every platform, “{AUTO}” the default"
         ) from error
 
 

@@ -200,7 +200,7 @@ class _Reader:
             try:
                 values.append(read(text))
             except InputError as error:
-                self._object(name, error.message.removeprefix("--platform: "), error.hint)
+                self._object(name, error.message, error.hint)
         return values
 
     def _columns(self, document: Mapping[str, Any]) -> tuple[str, ...]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.markdown_text import code, prose, table_row
 from lockwarden.core.reports.registry_lines import IN_WORDS, MARKS, hash_lines, outcome_line, package_lines
 from lockwarden.core.review.registry_comparison import (
@@ -61,8 +62,7 @@ def _row(compared: RegistryComparison) -> str:
 
 
 def _details(compared: RegistryComparison) -> Iterator[str]:
-    lines = [outcome_line(each) for each in (compared.first, compared.second)]
+    lines = [outcome_line(each) for each in (compared.first, compared.second) if each.outcome is not Outcome.ANSWERED]
     lines = [] if compared.there is Likeness.SAME else lines
-    for line in (*lines, *package_lines(compared), *hash_lines(compared)):
-        if not line.startswith("✓"):
-            yield f"- {code(f'{compared.locked.namespace}/{compared.locked.type}')} {prose(line)}"
+    for line in (*lines, *package_lines(compared, skip_same=True), *hash_lines(compared, skip_same=True)):
+        yield f"- {code(f'{compared.locked.namespace}/{compared.locked.type}')} {prose(line)}"

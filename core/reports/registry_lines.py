@@ -90,9 +90,11 @@ def signers_line(compared: RegistryComparison) -> str:
     return f"✗ other signers: {first} at {compared.first.host}, {second} at {compared.second.host}"
 
 
-def package_lines(compared: RegistryComparison) -> Iterator[str]:
+def package_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iterator[str]:
     """How many packages are the same, and which are not."""
     for standing in PackageComparison:
+        if skip_same and standing is PackageComparison.SAME_BYTES:
+            continue
         found = [each.platform for each in compared.packages if each.standing is standing]
         if found and standing not in {PackageComparison.ONLY_FIRST, PackageComparison.ONLY_SECOND}:
             mark = _PACKAGE_MARKS.get(standing, "✗")
@@ -100,11 +102,11 @@ def package_lines(compared: RegistryComparison) -> Iterator[str]:
             yield f"{mark} {counted(len(found), 'package')}, {standing}{named}"
 
 
-def hash_lines(compared: RegistryComparison) -> Iterator[str]:
+def hash_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iterator[str]:
     """Which locked hashes hold at both, and which do not."""
     for standing in Likeness:
         found = [each for each in compared.hashes if each.standing is standing]
-        if not found:
+        if not found or (skip_same and standing is Likeness.SAME):
             continue
         if standing is Likeness.SAME:
             yield f"✓ {counted(len(found), 'locked hash', 'locked hashes')}, the same bytes at both"

@@ -3,12 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from lockwarden.core.reports.package_diff_lines import package_lines
 from lockwarden.core.review.backfill_sightings import Came, Sighting
 from lockwarden.core.review.rereleases import PackageRelation, Rerelease, SameKey
+from lockwarden.core.values.severity import Severity
 
 TITLE = "Kept packages of hashes that nothing vouches for"
+
+
+class DetailLine(NamedTuple):
+    """A line about a replaced package. `severity` selects its colour; None is plain text."""
+
+    text: str
+    severity: Severity | None = None
 
 
 def rerelease_lines(rereleases: Iterable[Rerelease]) -> Iterator[str]:
@@ -17,23 +26,28 @@ def rerelease_lines(rereleases: Iterable[Rerelease]) -> Iterator[str]:
         if number == 0:
             yield TITLE
         yield f"  {each.address} {each.version}"
-        yield from (f"    {line}" for line in _of_one(each))
+        yield from (f"    {line.text}" for line in describe_rerelease(each))
 
 
-def _of_one(found: Rerelease) -> Iterator[str]:
+def describe_rerelease(found: Rerelease) -> Iterator[DetailLine]:
+    """Yield the history of one replaced package and its differences from the current one."""
     kept = "was seen" if found.diff is None and not found.given_out and found.sightings else "is kept"
-    yield f"{found.old} {kept}; locked are {', '.join(map(str, found.locked))}"
-    yield when_words(found)
+    yield DetailLine(f"{found.old} {kept}; locked are {', '.join(map(str, found.locked))}")
+    yield DetailLine(when_words(found), Severity.WARNING)
     for giver, on in found.given_out:
-        yield f"  seen at {giver or 'some place'}, last on {on:%Y-%m-%d}"
-    yield from (f"  {_sighting_words(each)}" for each in found.sightings)
-    yield f"  {signers_words(found)}"
+        yield DetailLine(f"  seen at {giver or 'some place'}, last on {on:%Y-%m-%d}")
+    yield from (DetailLine(f"  {_sighting_words(each)}") for each in found.sightings)
+    yield DetailLine(f"  {signers_words(found)}")
     if found.relation is None or found.diff is None:
-        yield f"? what is other today is not known: {found.why_not}"
+        yield DetailLine(f"? what is other today is not known: {found.why_not}", Severity.WARNING)
         return
-    mark = "▲" if found.relation is PackageRelation.SAME_CONTENT else "✗"
-    yield f"{mark} {found.relation}, beside the {found.platform} package of today, which is the most like it"
-    yield from package_lines(found.diff)
+    mark, severity = (
+        ("▲", Severity.WARNING) if found.relation is PackageRelation.SAME_CONTENT else ("✗", Severity.ERROR)
+    )
+    yield DetailLine(
+        f"{mark} {found.relation}, beside the {found.platform} package of today, which is the most like it", severity
+    )
+    yield from map(DetailLine, package_lines(found.diff))
 
 
 def when_words(found: Rerelease) -> str:

@@ -16,7 +16,15 @@ from lockwarden.core.engine.source_spelling import SourceSpec
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.values.errors import InputError
 from lockwarden.tui.app import LockwardenApp
-from lockwarden.tui.state.ports import ConflictFiles, ModuleAccess, ReviewSetup, StandardsStore
+from lockwarden.tui.state.ports import (
+    ConflictReader,
+    ConflictWriter,
+    ModuleReader,
+    ModuleWriter,
+    ReviewSetup,
+    StandardsReader,
+    StandardsWriter,
+)
 
 
 class Recording:
@@ -33,24 +41,31 @@ def methods(port: type) -> set[str]:
     return {name for name in vars(port) if not name.startswith("_")}
 
 
-@pytest.mark.parametrize("port", [StandardsStore, ModuleAccess, ConflictFiles])
-def test_all_that_a_port_saves_is_refused_and_all_else_is_its_own(port: type) -> None:
+@pytest.mark.parametrize(
+    ("field", "reader", "writer"),
+    [
+        ("store", StandardsReader, StandardsWriter),
+        ("modules", ModuleReader, ModuleWriter),
+        ("conflicts", ConflictReader, ConflictWriter),
+    ],
+)
+def test_only_reader_methods_reach_the_port(field: str, reader: type, writer: type) -> None:
     recording = Recording()
-    made = app_of(every_verdict()).setup
-    setup: ReviewSetup = read_only(_with(made, recording))
-    ports: dict[type, object] = {
-        StandardsStore: setup.store,
-        ModuleAccess: setup.modules,
-        ConflictFiles: setup.conflicts,
-    }
-    closed = ports[port]
-    for name in sorted(methods(port)):
-        if name.startswith("save"):
-            with pytest.raises(ReadOnlyError, match="read only"):
-                getattr(closed, name)()
-        else:
-            getattr(closed, name)()
-    assert set(recording.called) == {name for name in methods(port) if not name.startswith("save")}
+    port = getattr(read_only(_with(app_of(every_verdict()).setup, recording)), field)
+    for name in (*methods(writer), "undeclared_method"):
+        with pytest.raises(ReadOnlyError):
+            getattr(port, name)()
+    for name in methods(reader):
+        getattr(port, name)()
+    assert set(recording.called) == methods(reader)
+
+
+def test_module_progress_callback_reaches_the_port() -> None:
+    recording = Recording()
+    modules = read_only(_with(app_of(every_verdict()).setup, recording)).modules
+    assert modules is not None
+    modules.report = print
+    assert recording.report is print
 
 
 def _with(setup: ReviewSetup, port: object) -> ReviewSetup:
@@ -71,7 +86,7 @@ def test_a_lock_file_is_not_saved_and_no_program_is_begun_with_another_base_eith
     assert setup.held_to is not None
     for each in (setup, setup.held_to("origin/main", ())):
         assert each.programs is None
-        assert each.title.endswith("(read only)")
+        assert each.title_note
         with pytest.raises(ReadOnlyError):
             each.save(Path("any"), b"", expected=b"")
 

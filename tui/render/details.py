@@ -21,7 +21,7 @@ from lockwarden.core.evidence.observations import (
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceAnswer
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.rerelease_lines import rerelease_lines
+from lockwarden.core.reports.rerelease_lines import describe_rerelease
 from lockwarden.core.review.chains import chains_to, steps_of, token_words
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
@@ -47,12 +47,11 @@ from lockwarden.tui.render.reasons import (
     remarks,
     sources,
 )
-from lockwarden.tui.render.styles import OUTCOMES, SEVERITIES, TONES, WAITING, of_row
+from lockwarden.tui.render.styles import OUTCOMES, SEVERITIES, WAITING, of_row
 from lockwarden.tui.render.text import lines, plain, spaced
 from lockwarden.tui.state.progress import ProviderProgress
 
 _UNKNOWN: Final = "not known"
-_MARKS: Final = (*TONES.values(), *SEVERITIES.values())
 
 
 def hash_detail(
@@ -98,13 +97,14 @@ def _hash_detail(
 
 
 def _kept(found: Sequence[Rerelease], width: int) -> Iterator[Content]:
-    title, *told = rerelease_lines(found) if found else ("",)
-    if title:
+    if found:
         yield from heading("What earlier runs kept of its package", width)
-    for line in told:
-        text = line.strip()
-        style = next((look.style for look in _MARKS if text.startswith(f"{look.glyph} ")), "")
-        yield from hanging(Content(" " * max(0, len(line) - len(text) - 4)), plain(text, style), width)
+    for rerelease in found:
+        yield from hanging(Content(""), plain(f"{rerelease.address} {rerelease.version}"), width)
+        for line, severity in describe_rerelease(rerelease):
+            text = line.lstrip()
+            style = "" if severity is None else SEVERITIES[severity].style
+            yield from hanging(Content(" " * (len(line) - len(text))), plain(text, style), width)
 
 
 def _disposition(row: HashRow, width: int) -> Iterator[Content]:

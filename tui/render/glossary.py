@@ -22,6 +22,7 @@ from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 from lockwarden.tui.render.advice import with_keys
 from lockwarden.tui.render.styles import DASH, REMOVED
+from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 
 Words = tuple[tuple[str, str], ...]
 _Word = TypeVar("_Word", bound=StrEnum)
@@ -164,6 +165,7 @@ SIGNS: Final[Words] = (
 def sections() -> Iterator[tuple[str, Words]]:
     """All words but the verdicts, which have a look of their own, by subject."""
     yield "Columns", _with_keys(COLUMNS)
+    yield "Filter", (("/", f"{EXAMPLES}, {MORE_EXAMPLES}; words of different kinds must all hold, ! turns one round"),)
     yield "Signs", SIGNS
     yield "Decisions", _words(DECISIONS)
     yield "What the review comes to", _words(ANSWERS)

@@ -38,9 +38,11 @@ class DiffScreen(FileDiffScreen):
         added = sum(len(change.add) for change in self._review.changes.values())
         dropped = sum(len(change.drop) for change in self._review.changes.values())
         where = counted(len(self._review.changes), "provider")
-        verb = "Writing adds" if self._writing else "The decisions add"
-        told = f"{verb} {counted(added, 'hash', 'hashes')} and drops {dropped} in {where}"
-        told = told if self._writing else told.replace("drops", "drop")
+        hashes = counted(added, "hash", "hashes")
+        if self._writing:
+            told = f"Writing adds {hashes} and drops {dropped} in {where}"
+        else:
+            told = f"The decisions add {hashes} and drop {dropped} in {where}"
         yield from super().summary(width)
         yield from warning_lines(self._warnings, width)
         yield from hanging(Content(""), Content.styled(told, "bold"), width)

@@ -39,7 +39,6 @@ from lockwarden.tui.screens.bindings import (
 )
 from lockwarden.tui.screens.review_app import app_of
 from lockwarden.tui.screens.speaking import fit_at_once
-from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.prose_view import ProseView
 
@@ -131,12 +130,6 @@ class HelpScreen(ModalScreen[None]):
         for title, words in sections():
             for term, text in words:
                 yield _Entry(section=title, term=term, text=text)
-            if title == "Columns":
-                yield _Entry(
-                    section="Filter",
-                    term="/",
-                    text=f"{EXAMPLES}, {MORE_EXAMPLES}; words of different kinds must all hold, ! turns one round",
-                )
 
     def _keys(self) -> Iterator[_Entry]:
         bound = (

@@ -108,7 +108,9 @@ class ReviewScreen(SpeakingScreen):
 
     def on_mount(self) -> None:
         """Follow the session."""
-        self.query_one("#title", AuditProgress).title = self.lockwarden.lock_file_title
+        header = self.query_one("#title", AuditProgress)
+        header.title = self.lockwarden.setup.title or str(self.lockwarden.files.current)
+        header.note = self.lockwarden.setup.title_note
         self.watch(self.app, "session", self._session_changed, init=False)
         self._session_changed(self.session, self.session)
 

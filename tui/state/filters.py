@@ -8,13 +8,12 @@ alternatives; different ones must all hold. With `!` before it, a word hides wha
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.reports.meanings import meaning_of
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts import Verdict
@@ -26,7 +25,20 @@ APPROVED: Final = "approved"
 """In the place of a verdict: findings that a record accepts. The verdicts themselves then mean the others."""
 EXAMPLES: Final = "text, verdict:new, platform:linux_amd64, key:3F24"
 MORE_EXAMPLES: Final = "change:in, change:out, problem:new-signer, is:waiting, !verdict:confirmed"
-_PROPERTIES: Final = ("verdict", "platform", "key", "change", "problem", "is")
+_PROPERTIES: Final = {
+    "verdict": "new",
+    "platform": "linux_amd64",
+    "key": "3F24",
+    "change": "in",
+    "problem": "new-signer",
+    "is": "waiting",
+}
+"""The filter properties, each with an example value."""
+_PROBLEM_ALIASES: Final[Mapping[str, str]] = {
+    ProblemCode.CHANGE_NEAR_NAME: "look-alike-name",
+    ProblemCode.KEY_CHANGED: "signing-key-changed",
+}
+"""Keywords that `problem:` accepts in addition to problem codes."""
 _NOT: Final = "!"
 _STATES: Final = ("waiting",)
 _LIKE_A_PROPERTY: Final = re.compile(r"[A-Za-z]{3,}:(?!//)")
@@ -49,7 +61,7 @@ class Filter(Struct, frozen=True, kw_only=True):
     keys: tuple[str, ...] = ()
     moves: frozenset[Moved] = frozenset()
     problems: tuple[str, ...] = ()
-    """Parts of the codes or names of what objects or warns, changes included, with hyphens for blanks."""
+    """Substrings of the codes or aliases of errors and warnings, including changes."""
     approved: bool = False
     """Findings that a record accepts are let through, as those of `verdicts` are."""
     waiting: bool = False
@@ -112,7 +124,7 @@ def _read(terms: Iterable[str]) -> Filter:
             else:
                 words.append(term.lower())
         elif not values:
-            problem = f"{name.lower()}: needs a value, as in {_example(name.lower())}"
+            problem = f"{name.lower()}: needs a value, as in {name.lower()}:{_PROPERTIES[name.lower()]}"
         elif name.lower() == "verdict":
             approved = approved or APPROVED in values
             found, unknown = _verdicts([each for each in values if each != APPROVED])
@@ -181,12 +193,7 @@ def _problem_codes(provider: ProviderReview) -> Iterator[str]:
 
 
 def _named(code: str) -> str:
-    return meaning_of(ProblemCode(code)).name.lower().replace(" ", "-")
-
-
-def _example(name: str) -> str:
-    examples = f"{EXAMPLES}, {MORE_EXAMPLES}".split(", ")
-    return next(each for each in examples if each.startswith(f"{name}:"))
+    return _PROBLEM_ALIASES.get(code, "")
 
 
 def _verdicts(values: list[str]) -> tuple[set[Verdict], str]:

@@ -90,8 +90,8 @@ class Save(Protocol):
         ...
 
 
-class StandardsStore(Protocol):
-    """Finds and keeps what a lock file is held against. Everything blocks and raises LockwardenError."""
+class StandardsReader(Protocol):
+    """Reads the policy, approvals and base revisions of a lock file."""
 
     def standards(self, lock_file: LockFile, *, base: str) -> Standards:
         """Its policy, its approvals, and its state at the revision `base`, if one is named."""
@@ -109,12 +109,24 @@ class StandardsStore(Protocol):
         """Where its policy is, or would be."""
         ...
 
-    def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
-        """Write the policy, unless the file on disk is no longer the one that was read."""
-        ...
-
     def approvals_path(self, lock_file: LockFile) -> Path:
         """Where its approvals are, or would be."""
+        ...
+
+    def identity(self, lock_file: LockFile) -> str:
+        """Who the operator is by git's settings; empty when they do not say."""
+        ...
+
+    def revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
+        """Branches worth comparing with, and the revisions that changed the lock file, newest first."""
+        ...
+
+
+class StandardsWriter(Protocol):
+    """Writes policies, approvals and exported files."""
+
+    def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
+        """Write the policy, unless the file on disk is no longer the one that was read."""
         ...
 
     def save_approvals(self, lock_file: LockFile, data: bytes, *, before: Approvals) -> None:
@@ -125,13 +137,9 @@ class StandardsStore(Protocol):
         """Write a file that must not be there yet."""
         ...
 
-    def identity(self, lock_file: LockFile) -> str:
-        """Who the operator is by git's settings; empty when they do not say."""
-        ...
 
-    def revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
-        """Branches worth comparing with, and the revisions that changed the lock file, newest first."""
-        ...
+class StandardsStore(StandardsReader, StandardsWriter, Protocol):
+    """Finds and keeps what a lock file is held against. Everything blocks and raises LockwardenError."""
 
 
 class KeptPackages(Protocol):
@@ -145,11 +153,8 @@ class KeptPackages(Protocol):
         ...
 
 
-class ModuleAccess(Protocol):
-    """Reads the module calls beside a lock file, asks what they mean, and edits module lock and configuration.
-
-    Everything but `resolved` and `diffed` blocks, and raises LockwardenError.
-    """
+class ModuleReader(Protocol):
+    """Reads module calls and prepares edits without writing them."""
 
     report: Report
     """Hears which servers are asked."""
@@ -170,12 +175,16 @@ class ModuleAccess(Protocol):
         """The module lock as it would be with these calls as they are today."""
         ...
 
-    def save_acceptance(self, acceptance: Acceptance) -> None:
-        """Write it, unless the file on disk is no longer the one that was read."""
-        ...
-
     def pin(self, calls: Sequence[ListedCall]) -> Pinnings:
         """The files of the configuration as they would be with these calls pinned."""
+        ...
+
+
+class ModuleWriter(Protocol):
+    """Writes the module lock and pinned configuration files."""
+
+    def save_acceptance(self, acceptance: Acceptance) -> None:
+        """Write it, unless the file on disk is no longer the one that was read."""
         ...
 
     def save_pins(self, pinned: PinnedFile) -> None:
@@ -183,11 +192,15 @@ class ModuleAccess(Protocol):
         ...
 
 
-class ConflictFiles(Protocol):
-    """Reads a lock file in conflict, audits its sides, and writes what they are resolved to.
+class ModuleAccess(ModuleReader, ModuleWriter, Protocol):
+    """Reads the module calls beside a lock file, asks what they mean, and edits module lock and configuration.
 
-    Everything but `audited` blocks, and raises LockwardenError.
+    Everything but `resolved` and `diffed` blocks, and raises LockwardenError.
     """
+
+
+class ConflictReader(Protocol):
+    """Reads a conflicted lock file and prepares its resolution without writing it."""
 
     def find(self, path: Path) -> ConflictedLockFile | None:
         """The sides that stand in a lock file; None where only one does."""
@@ -203,9 +216,20 @@ class ConflictFiles(Protocol):
         """What becomes of the file."""
         ...
 
+
+class ConflictWriter(Protocol):
+    """Writes a resolved lock file."""
+
     def save(self, made: ResolvedFile) -> None:
         """Write it, unless the file on disk is no longer the one that was read."""
         ...
+
+
+class ConflictFiles(ConflictReader, ConflictWriter, Protocol):
+    """Reads a lock file in conflict, audits its sides, and writes what they are resolved to.
+
+    Everything but `audited` blocks, and raises LockwardenError.
+    """
 
 
 class OutsidePrograms(Protocol):
@@ -273,6 +297,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """The revision that the lock files are compared with; none when it is empty."""
     title: str = ""
     """What the screen calls the file, if there is only one; its path if empty."""
+    title_note: str = ""
+    """Text appended to the title, such as the read-only marker."""
     configuration: UsedConfiguration | None = None
     """The CLI configuration that sources and credentials are from; None where none was looked for."""
     notes: tuple[str, ...] = ()

@@ -31,6 +31,8 @@ class AuditProgress(Widget):
 
     title: reactive[str] = reactive("")
     """Where the lock file is, as the operator wrote it."""
+    note: reactive[str] = reactive("")
+    """Text appended to the title, such as the read-only marker."""
     against: reactive[str] = reactive("")
     """The revision that it is compared with; empty for none."""
     sources: reactive[tuple[str, ...]] = reactive(())
@@ -55,15 +57,16 @@ class AuditProgress(Widget):
         """Where the lock file is, and what it is compared with; the revision is cut before the path is."""
         if not self.against:
             return Content.styled(self._title(room), "bold")
-        revision = shorten(f"against {self.against}", max(0, room - 2 - min(_PATH, cells(self.title))))
+        revision = shorten(f"against {self.against}", max(0, room - 2 - min(_PATH, cells(self.title + self.note))))
         path = self._title(room - cells(revision) - 2 if revision else room)
         return spaced(Content.styled(path, "bold"), Content.styled(revision, "$text-muted"))
 
     def _title(self, room: int) -> str:
         """The title, where it is too long without the name that nearly every lock file has: the folder tells more."""
-        folder, name, note = self.title.rpartition(f"/{LOCK_FILE_NAME}")
-        fits = not name or cells(self.title) <= room
-        return shorten_start(self.title if fits else f"{folder}/{note}", room)
+        path = self.title
+        if cells(path + self.note) > room and path.endswith(f"/{LOCK_FILE_NAME}"):
+            path = path.removesuffix(LOCK_FILE_NAME)
+        return shorten_start(path + self.note, room)
 
     def _text(self, width: int) -> Content:
         progress = self.progress

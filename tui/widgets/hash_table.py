@@ -13,7 +13,8 @@ from textual.message import Message
 
 from lockwarden.core.engine.user_settings import COLUMNS
 from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM, HashRow, Moved
+from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.columns import PADDING, Column, ColumnName, columns_for
 from lockwarden.tui.render.styles import DASH, STYLES, Hue, of_decision, of_row
 from lockwarden.tui.render.text import bounded, shorten, shorten_hash
@@ -173,10 +174,10 @@ def _platform(line: Line, width: int) -> _Cell:
     if line.same_package:
         return _EMPTY
     label = line.row.label
-    quiet = label in {NOT_A_PACKAGE, UNKNOWN_PLATFORM}
-    first, *more = label.split(", ")
-    shown = label if len(label) <= width or not more else f"{shorten(first, width - 3)} +{len(more)}"
-    return shorten(shown, width), STYLES[Hue.QUIET if quiet else Hue.PLAIN]
+    platforms = line.row.platforms
+    if len(label) > width and len(platforms) > 1:
+        label = f"{shorten(str(min(platforms, key=by_popularity)), width - 3)} +{len(platforms) - 1}"
+    return shorten(label, width), STYLES[Hue.PLAIN if platforms else Hue.QUIET]
 
 
 def _signers(row: HashRow, width: int) -> _Cell:

@@ -48,7 +48,7 @@ def test_platforms_that_are_named_are_exactly_those(words: tuple[str, ...], expe
 @pytest.mark.parametrize("word", ["linux", "linux_amd64_v8", "linux_amd64,darwin_arm64", "linux amd64", ""])
 def test_what_is_no_platform_is_refused_with_an_example(word: str) -> None:
     with pytest.raises(InvalidPlatformError, match="--platform") as refused:
-        platform_choice((word,), current=HERE)
+        options(Path(), platform=(word,))
     assert "linux_amd64" in refused.value.hint
 
 
