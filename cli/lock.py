@@ -2,44 +2,28 @@
 
 from __future__ import annotations
 
-import os
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.cli.audits import run_audits
+from lockwarden.cli.interruption import run_to_end
 from lockwarden.cli.output import complain, complain_of, out, show, tell_left_out
 from lockwarden.cli.own_settings import options_here
 from lockwarden.cli.process_runtime import process_runtime
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.client_lock_files import as_client_reads, read_for_client
-from lockwarden.core.engine.lock_file_saving import save
+from lockwarden.cli.progress_lines import progress
 from lockwarden.core.engine.lock_files import load_all
-from lockwarden.core.engine.many_files import audits_of, reviewed
-from lockwarden.core.engine.options import AuditOptions, GivenOptions
+from lockwarden.core.engine.locking import LockedFile, add_hashes
+from lockwarden.core.engine.options import GivenOptions
 from lockwarden.core.engine.process_runtime import finder_for
-from lockwarden.core.engine.wanted_platforms import named_ones, not_locked, policy_choice
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import parse
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.differences import Sign, difference
-from lockwarden.core.reports.result import FileProblem, FileResult
 from lockwarden.core.reports.text_report import shown, text_report
-from lockwarden.core.review.decisions import Decisions
-from lockwarden.core.review.exit_codes import code_after_locking
-from lockwarden.core.review.of_other_providers import with_other_providers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.recorded_sources import beyond_first
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.write_warnings import signed_additions
 from lockwarden.core.values.amounts import counted
-from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.severity import Severity
 
 
 def lock(
@@ -49,6 +33,7 @@ def lock(
     recursive: bool = False,
     dry_run: bool = False,
     diff: bool = False,
+    accept_unmatched_mirror: bool = False,
 ) -> int:
     """Audit the lock files, add every new hash, print what changed and what remains, and return the exit code.
 
@@ -60,84 +45,51 @@ def lock(
     loaded = load_all(paths, finder_for(options, runtime), recursive=recursive, client=options.client)
     complain_of(loaded.files)
     tell_left_out(loaded.left_out)
-    result = replace(run_audits(loaded.files, options, runtime), left_out=loaded.left_out)
-    locking = _Locking(options, runtime.second_reader, dry_run=dry_run, diff=diff)
-    told = replace(result, files=tuple(map(locking.locked, result.files)))
-    show(text_report(told), told)
-    missing = [_tell_not_locked(each, options.platforms) for each in told.files]
-    return int(code_after_locking(told.exit_code, lacking=any(missing)))
-
-
-def _tell_not_locked(result: FileResult, choice: PlatformChoice) -> bool:
-    """Complain of each platform that was asked for by name and not locked; whether there is any.
-
-    Nothing of a file that could not be written: that was told.
-    """
-    written = result.review is not None and all(each.code != ProblemCode.NOT_WRITTEN for each in result.problems)
-    missing = (
-        ()
-        if result.review is None or not written
-        else tuple(not_locked(result.review, named_ones(choice, current_platform())))
-    )
-    of_alike: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
-    for each in missing:
-        what = f"{'is not' if each.heard else 'could not be'} locked for {each.platform}"
-        of_alike[f"{what}{f': {each.why}' if each.why else ''}", each.hint].append(str(each.address))
-    for (what, hint), addresses in of_alike.items():
-        complain(f"{result.path}: {', '.join(addresses)} {what}", hint=hint)
-    return bool(missing)
-
-
-class _Locking:
-    """Adds what is new to one lock file after the other."""
-
-    def __init__(self, options: AuditOptions, second_reader: SecondReader, *, dry_run: bool, diff: bool) -> None:
-        self._options, self._second_reader = options, second_reader
-        self._dry_run, self._diff = dry_run, diff
-        self._done: set[str] = set()
-        """What was written already: two folders may share one file through a link."""
-
-    def locked(self, result: FileResult) -> FileResult:
-        """The file's result after what is new was written. A file that cannot be written is a problem of its own."""
-        if result.review is None:
-            return result
-        accepted = result.review.with_decisions(Decisions().decide(result.review.suggested(result.review.providers)))
-        file = os.path.realpath(accepted.lock_file.path)
-        try:
-            if not accepted.changes or (file in self._done and not self._dry_run):
-                show(shown([f"{result.path}: nothing to add"]))
-                return replace(result, review=self._rejudged(accepted, self._as_on_disk(accepted)))
-            out(shown(_signed(accepted)))
-            after = accepted.next_lock_file(self._second_reader)
-            if not self._dry_run:
-                save(Path(accepted.lock_file.path), after, expected=accepted.lock_file.data)
-                self._done.add(file)
-            show(shown(_changes(accepted, "would be written" if self._dry_run else "written")))
-            if self._diff:
-                out(shown(_difference(accepted, after)))
-            now = self._as_read(accepted, after) if self._dry_run else self._as_on_disk(accepted)
-            return replace(result, review=self._rejudged(accepted, now))
-        except LockwardenError as error:
-            complain(error.message, hint=error.hint)
-            problem = FileProblem(
-                code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint
+    with progress() as report:
+        result = run_to_end(
+            add_hashes(
+                loaded.files, options, runtime, report, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
             )
-            return replace(result, problems=(*result.problems, problem))
+        )
+    result = replace(result, run=replace(result.run, left_out=loaded.left_out))
+    for file in result.files:
+        _print_update(file, diff=diff)
+    show(text_report(result.run), result.run)
+    for file in result.files:
+        _print_missing_platforms(file)
+        _print_unmatched_mirrors(file)
+    return int(result.exit_code)
 
-    def _as_on_disk(self, review: Review) -> LockFile:
-        return read_for_client(Path(review.lock_file.path), self._second_reader, client=self._options.client)
 
-    def _as_read(self, review: Review, data: bytes) -> LockFile:
-        """What would be read if these bytes were written."""
-        path, client = review.lock_file.path, self._options.client
-        lock_file = parse(data, path=path, second_reader=self._second_reader, client=client)
-        return as_client_reads(lock_file, self._second_reader, client=client)
+def _print_update(file: LockedFile, *, diff: bool) -> None:
+    if file.write_error is not None:
+        complain(file.write_error.message, hint=file.write_error.hint)
+    elif file.update is not None:
+        out(shown(_signed(file.update.review)))
+        show(shown(_changes(file.update.review, "written" if file.written else "would be written")))
+        if diff:
+            out(shown(_difference(file.update.review, file.update.content)))
+    elif file.result.review is not None:
+        show(shown([f"{file.result.path}: {'not changed' if file.refused else 'nothing to add'}"]))
 
-    def _rejudged(self, review: Review, lock_file: LockFile) -> Review:
-        """The review of the lock file as it is now, judged by the same audits."""
-        own = policy_choice(self._options.platforms, [review.standards])
-        (told,) = with_other_providers([reviewed(lock_file, audits_of(review), review.settings, own, review.standards)])
-        return told
+
+def _print_missing_platforms(file: LockedFile) -> None:
+    groups: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
+    for missing in file.missing:
+        message = f"{'is not' if missing.heard else 'could not be'} locked for {missing.platform}"
+        groups[f"{message}{f': {missing.why}' if missing.why else ''}", missing.hint].append(str(missing.address))
+    for (message, hint), addresses in groups.items():
+        complain(f"{file.result.path}: {', '.join(addresses)} {message}", hint=hint)
+
+
+def _print_unmatched_mirrors(file: LockedFile) -> None:
+    providers = file.result.review.providers if file.result.review and not file.write_error else ()
+    addresses = [str(provider.address) for provider in providers if any(row.needs_consent for row in provider.rows)]
+    if addresses:
+        complain(
+            f"{file.result.path}: refusing to lock mirror packages that match no locked hash: {', '.join(addresses)}",
+            hint="If you have verified the packages, run again with --accept-unmatched-mirror.",
+        )
 
 
 def _difference(review: Review, after: bytes) -> Iterator[str]:

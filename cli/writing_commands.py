@@ -21,7 +21,14 @@ from lockwarden.cli.option_declarations import (
 @audit_options
 @click.option("--dry-run", is_flag=True, help="Write nothing; say what would be written.")
 @click.option("--diff", is_flag=True, help="Show the exact difference of each lock file as well.")
-def lock(paths: tuple[str, ...], recursive: bool, dry_run: bool, diff: bool, **given: object) -> int:
+@click.option(
+    "--accept-unmatched-mirror",
+    is_flag=True,
+    help="Also lock packages from an untrusted mirror that match no locked hash. The policy still applies.",
+)
+def lock(
+    paths: tuple[str, ...], recursive: bool, dry_run: bool, diff: bool, accept_unmatched_mirror: bool, **given: object
+) -> int:
     """Add the hashes that the client itself would record.
 
     Only those that nothing speaks against. It asks no questions and drops nothing; the exit code is that of check for
@@ -30,7 +37,14 @@ def lock(paths: tuple[str, ...], recursive: bool, dry_run: bool, diff: bool, **g
     from lockwarden.cli.lock import lock
     from lockwarden.core.engine.options import given_options
 
-    return lock(paths, given_options(given), recursive=recursive, dry_run=dry_run, diff=diff)
+    return lock(
+        paths,
+        given_options(given),
+        recursive=recursive,
+        dry_run=dry_run,
+        diff=diff,
+        accept_unmatched_mirror=accept_unmatched_mirror,
+    )
 
 
 @click.command()

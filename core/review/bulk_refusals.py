@@ -29,4 +29,6 @@ def refusal_in_range(row: HashRow, chosen: Decision, *, alarmed: bool) -> str:
         return "a finding is kept one by one only"
     if alarmed and chosen in {Decision.KEEP, Decision.ADD}:
         return "the signing key has changed, so each is decided alone"
+    if row.restriction is not None and chosen is Decision.ADD and not row.locked:
+        return "not allowed by the policy" if row.violates_policy else "unmatched mirror package, add hashes one by one"
     return ""

@@ -84,4 +84,6 @@ def _alike(provider: ProviderReview, same: ProviderReview, key: HashKey) -> bool
     here, there = (next((row for row in each.rows if row.hash.text == key.hash), None) for each in (provider, same))
     if here is None or there is None or (same.alarmed and not provider.alarmed):
         return False
+    if not there.locked and there.violates_policy and here.restriction != there.restriction:
+        return False
     return (here.verdict, here.objects) == (there.verdict, there.objects)

@@ -9,9 +9,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.selection import recorded
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.default_host import find_default_host_misses
+from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
 from lockwarden.core.review.contradictions import contradictions
 from lockwarden.core.review.locked_elsewhere import LockedElsewhere, another_versions, settled
 from lockwarden.core.review.moves import moved_problems
@@ -62,7 +65,11 @@ def _judged(
 ) -> ProviderReview:
     locked = first_lines(entry)
     requirements = standards.policy.requirements_for(entry.address)
-    own = (*_about_the_entry(entry), *place_problems(entry.address, requirements))
+    own = (
+        *_about_the_entry(entry),
+        *place_problems(entry.address, requirements),
+        *find_default_host_misses(standards.policy, entry.address),
+    )
     foreign = standards.of_another_version(entry)
     if audit is None:
         changes = standards.changes(entry, None)
@@ -78,12 +85,12 @@ def _judged(
         found = recorded(applied_policy.audit, settings=settings, platforms=platforms)
         rows = rows_of(locked, evidence, found, standards.removed(entry))
         foreign = settled(foreign, {row.hash for row in rows if row.verdict.is_finding})
-        required = entry_problems(
-            entry,
-            evidence,
-            requirements,
-            approved=lambda hash_: standards.approval(entry, hash_, evidence.platforms_of(hash_)),
-        )
+
+        def find_approval(hash_: Hash) -> Approval | None:
+            return standards.approval(entry, hash_, evidence.platforms_of(hash_))
+
+        rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
+        required = entry_problems(entry, evidence, requirements, approved=find_approval)
         told = (problem for answer in audit.source_answers for problem in answer.problems)
         problems = (
             *applied_policy.problems,
@@ -95,6 +102,7 @@ def _judged(
             *contradictions(evidence),
             *told,
         )
+        problems = report_withheld(problems, rows, entry, evidence)
         alarmed = applied_policy.alarmed
     rows = held_against(rows, entry, standards, foreign)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))

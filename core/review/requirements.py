@@ -73,10 +73,13 @@ def unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ..
 
     What a mirror that the policy trusts gives out needs no signature: the policy has said so.
     """
-    return tuple(hash_ for hash_ in sorted(entry.hash_set) if evidence.confirms(hash_) and not _backed(hash_, evidence))
+    return tuple(
+        hash_ for hash_ in sorted(entry.hash_set) if evidence.confirms(hash_) and not meets_signed_rule(hash_, evidence)
+    )
 
 
-def _backed(hash_: Hash, evidence: Evidence) -> bool:
+def meets_signed_rule(hash_: Hash, evidence: Evidence) -> bool:
+    """Return whether the hash satisfies `require { signed = true }`."""
     for seen in evidence.observations(hash_):
         if not evidence.counts(hash_, seen):
             continue

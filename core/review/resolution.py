@@ -59,7 +59,8 @@ class Resolution(Struct, frozen=True, kw_only=True):
         asked. So is a hash that was left out because nobody knows of it.
         """
         codes = [
-            code_for(objected=each.entry is None and not each.open, incomplete=each.open) for each in self.providers
+            code_for(objected=each.refused or (each.entry is None and not each.open), incomplete=each.open)
+            for each in self.providers
         ]
         return worst(codes if after is None else (*codes, after.exit_code))
 

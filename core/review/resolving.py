@@ -20,6 +20,7 @@ from lockwarden.core.lockfile.edit import content
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.sentences import Reason, Tone
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
@@ -130,6 +131,11 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
         return self.candidates[0].entry.address
 
     @property
+    def refused(self) -> bool:
+        """Whether a confirmed hash is left out because it is restricted."""
+        return any(left.row.withheld for left in self.left_out)
+
+    @property
     def open(self) -> bool:
         """Whether what is left out was not checked, so that nobody knows whether it belongs in."""
         return any(each.row.verdict is Verdict.UNCHECKED and not each.other_version for each in self.left_out)
@@ -191,8 +197,8 @@ def resolve_provider(
 ) -> ResolvedProvider:
     """What becomes of a provider; `judged` is its merged entry by the audit of the version that was chosen."""
     version = judged.entry.version
-    locked = [row for row in judged.rows if row.locked]
-    kept = tuple(row for row in locked if row.verdict is Verdict.CONFIRMED)
+    locked = [_restrict_addition(row, candidates, version) for row in judged.rows if row.locked]
+    kept = tuple(row for row in locked if row.verdict is Verdict.CONFIRMED and not row.withheld)
     entry = replace(judged.entry, hashes=tuple(_in_order(judged.entry, kept)))
     left = tuple(
         LeftOutHash(
@@ -203,7 +209,7 @@ def resolve_provider(
             ),
         )
         for row in locked
-        if row.verdict is not Verdict.CONFIRMED
+        if row.verdict is not Verdict.CONFIRMED or row.withheld
     )
     return ResolvedProvider(
         candidates=candidates,
@@ -214,6 +220,23 @@ def resolve_provider(
         left_out=left,
         notes=(*_about_constraints(candidates, judged.entry, asked), *_about_platforms(candidates, kept)),
     )
+
+
+def _restrict_addition(row: HashRow, candidates: Sequence[Candidate], version: Version) -> HashRow:
+    """Withhold a confirmed hash if `lock` would refuse to add it to a side that lacks it."""
+    shared = len(candidates) > 1 and all(row.hash in side.entry.hash_set for side in candidates)
+    if shared or row.verdict is not Verdict.CONFIRMED:
+        return row
+    side_rows = (other for side in candidates if side.entry.version == version for other in side.review.rows)
+    restriction = next((other.restriction for other in side_rows if other.hash == row.hash and other.restriction), None)
+    if restriction is None:
+        return row
+    reasons = (
+        Reason(tone=Tone.AGAINST, text=restriction.reason),
+        *row.reasons,
+        Reason(tone=Tone.ADVICE, text="To keep this hash, resolve the conflict in an editor."),
+    )
+    return replace(row, restriction=restriction, withheld=True, reasons=reasons)
 
 
 def _in_order(entry: LockedProvider, kept: Iterable[HashRow]) -> list[LockedHash]:

@@ -20,6 +20,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes import comparable
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.review.locked_elsewhere import ONE_IS_RIGHT, LockedElsewhere, alarming
+from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.sentences import Reason, Tone
 from lockwarden.core.review.standards import NO_STANDARDS, Standards
 from lockwarden.core.review.verdicts import Verdict, judge_locked, judge_unlocked
@@ -63,6 +64,20 @@ class HashRow(Struct, frozen=True, kw_only=True):
     """None when it did not move, or when there is nothing to compare with."""
     approval: Approval | None = None
     """The record that accepts the hash today, whatever its verdict."""
+    restriction: Restriction | None = None
+    """Why no command or bulk approval may add the hash to an entry that lacks it."""
+    withheld: bool = False
+    """Only the restriction prevents the hash from being added."""
+
+    @property
+    def violates_policy(self) -> bool:
+        """Whether the policy forbids locking the hash."""
+        return self.restriction is not None and self.restriction.kind is RestrictionKind.POLICY
+
+    @property
+    def needs_consent(self) -> bool:
+        """Whether the hash can be added once the user accepts a mirror package that matches no locked hash."""
+        return self.withheld and not self.violates_policy
 
     @property
     def objects(self) -> bool:

@@ -46,6 +46,12 @@ def _stricter(one: ProviderReview, other: ProviderReview) -> ProviderReview:
     )
 
 
-def _leniency(row: HashRow) -> tuple[bool, bool, int]:
+def _leniency(row: HashRow) -> tuple[int, ...]:
     """A finding that a record accepts is nothing that stays open, so that what is unchecked comes before it."""
-    return not row.objects, row.verdict is not Verdict.UNCHECKED, _STRICTEST_FIRST.index(row.verdict)
+    return (
+        not row.objects,
+        row.verdict is not Verdict.UNCHECKED,
+        _STRICTEST_FIRST.index(row.verdict),
+        not row.violates_policy,
+        row.restriction is None,
+    )

@@ -67,6 +67,8 @@ class ProblemCode(StrEnum):
     # The policy
     KEY_CHANGED = "key-changed"
     PINNED_KEY_MISSING = "pinned-key-missing"
+    HASHES_WITHHELD = "hashes-withheld"
+    PATTERN_MISSES_HOST = "pattern-misses-host"
     NOT_SIGNED = "not-signed"
     SIGNATURE_REQUIRED = "signature-required"
     # Signatures beside GPG's

@@ -25,6 +25,17 @@ STANDARDS: Final[Mapping[ProblemCode, Meaning]] = {
         "Ask who runs the source why the signature is missing.",
         severity=Severity.ERROR,
     ),
+    ProblemCode.HASHES_WITHHELD: Meaning(
+        "hashes not added",
+        "A package's hashes are not added automatically. They would violate the policy, or the package matches no"
+        " locked hash and only an untrusted mirror serves it.",
+        "Compare the package with the origin registry's. If you trust it, add its hashes one by one in the TUI.",
+    ),
+    ProblemCode.PATTERN_MISSES_HOST: Meaning(
+        "rule does not apply",
+        "A policy pattern without a host means registry.opentofu.org, so the rule does not apply to this provider.",
+        "Write the host in the pattern, for example registry.terraform.io/acme/widget.",
+    ),
     ProblemCode.NOT_SIGNED: Meaning(
         "no signature",
         "The policy requires signatures, and locked hashes are covered by none that counts.",

@@ -1,0 +1,143 @@
+"""Decides which hashes `lock`, `resolve` and bulk approvals must not add.
+
+A hash is restricted if locking it would violate the policy, or if it may belong to a package that an untrusted mirror
+has swapped. Commands read the result from `HashRow.restriction`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.observations import ReportedByTrustedMirror
+from lockwarden.core.evidence.source_answers import PackageFacts, Problem, SourceAnswer
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.model import PolicyRequirement
+from lockwarden.core.review.evidence import Evidence
+from lockwarden.core.review.requirements import ApprovalOf, covered_by, meets_signed_rule, place_problems
+from lockwarden.core.review.restrictions import Restriction, RestrictionKind
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.values.hashes import H1, Hash
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.signature_schemes import SignatureScheme
+
+_HINTS: Final = {
+    RestrictionKind.POLICY: "Use a source that meets the policy, or change the policy.",
+    RestrictionKind.UNMATCHED_MIRROR: "Compare the package with the origin registry's, or ask the mirror's operator"
+    " whether it was replaced.",
+}
+_FIXED_BY_LOCK: Final = frozenset(
+    {ProblemCode.SCHEME_REQUIRED, ProblemCode.PLATFORM_REQUIRED, ProblemCode.REFUSES_EVERY_ARCHIVE}
+)
+
+
+def restrict_rows(
+    rows: Iterable[HashRow],
+    entry: LockedProvider,
+    evidence: Evidence,
+    requirements: Sequence[PolicyRequirement],
+    approved: ApprovalOf,
+) -> Iterator[HashRow]:
+    """Mark the restricted rows. A restricted `new` hash becomes `offered`, so that nothing suggests it."""
+    unmatched = _find_unmatched_hashes(entry, evidence)
+    for row in rows:
+        if violation := next(_find_violations(row.hash, evidence, requirements, approved), ""):
+            yield _restrict(row, Restriction(RestrictionKind.POLICY, violation))
+        elif (
+            row.hash in unmatched
+            and approved(row.hash) is None
+            and not any(covered_by(scheme, row.hash, evidence) for scheme in SignatureScheme)
+        ):
+            reason = f"the package on {unmatched[row.hash]} matches no locked hash, and no trusted source confirms it"
+            yield _restrict(row, Restriction(RestrictionKind.UNMATCHED_MIRROR, reason))
+        else:
+            yield row
+
+
+def _restrict(row: HashRow, restriction: Restriction) -> HashRow:
+    if row.verdict is not Verdict.NEW:
+        return replace(row, restriction=restriction)
+    reasons = (Reason(tone=Tone.AGAINST, text=restriction.reason), *row.reasons[1:])
+    return replace(
+        row, restriction=restriction, withheld=True, verdict=Verdict.OFFERED, reasons=reasons, beyond_the_client=False
+    )
+
+
+def _find_violations(
+    hash_: Hash, evidence: Evidence, requirements: Sequence[PolicyRequirement], approved: ApprovalOf
+) -> Iterator[str]:
+    yield from (problem.message for problem in place_problems(evidence.audit.address, requirements))
+    if evidence.trusted_keys and not evidence.confirms(hash_) and approved(hash_) is None:
+        yield f"{min(evidence.trusted_keys.values())} requires a signature by a pinned key"
+    for requirement in requirements:
+        if requirement.signed and not meets_signed_rule(hash_, evidence) and approved(hash_) is None:
+            yield f"{requirement.rule} requires a signature, and none was verified"
+        for scheme in sorted(requirement.signatures):
+            if not covered_by(scheme, hash_, evidence, approved):
+                yield f"{requirement.rule} requires a {scheme} signature, and none was verified"
+
+
+def _find_matching_packages(entry: LockedProvider, answers: Iterable[SourceAnswer]) -> list[PackageFacts]:
+    return [package for answer in answers for package in answer.packages if package.hashes & entry.hash_set]
+
+
+def _find_unmatched_hashes(entry: LockedProvider, evidence: Evidence) -> dict[Hash, str]:
+    """Return the hashes of packages that may replace a locked package, each with its source.
+
+    A package that matches no locked hash is either a new platform or a replacement. It is a new platform only if the
+    mirror serves a locked package, and no locked hash is left over that could belong to the replaced package.
+    """
+    if evidence.decided or not any(hash_.usable for hash_ in entry.hash_set):
+        return {}
+    answers = evidence.audit.source_answers
+    locked_platforms = {package.platform for package in _find_matching_packages(entry, answers)}
+    leftover = {hash_.scheme for hash_ in entry.hash_set if hash_.usable and not evidence.confirms(hash_)}
+    unmatched: dict[Hash, str] = {}
+    accepted = set(entry.hash_set)
+    for answer in answers:
+        trusted = any(isinstance(seen, ReportedByTrustedMirror) and seen.vouches for _, seen in answer.observations)
+        matching = _find_matching_packages(entry, [answer])
+        # Leftover zh hashes say nothing about a mirror that repacks or unpacks the archives.
+        keeps_archives = any(package.zh in entry.hash_set for package in matching)
+        suspect = not matching or H1 in leftover or (keeps_archives and bool(leftover))
+        if suspect and not trusted:
+            unmatched.update((hash_, answer.source.id) for hash_, _ in answer.observations)
+        for package in answer.packages:
+            if trusted or package in matching or not (suspect or package.platform in locked_platforms):
+                accepted |= package.hashes
+            else:
+                unmatched.update(dict.fromkeys(package.hashes, answer.source.id))
+    return {hash_: source for hash_, source in unmatched.items() if hash_ not in accepted}
+
+
+def report_withheld(
+    problems: tuple[Problem, ...], rows: Sequence[HashRow], entry: LockedProvider, evidence: Evidence
+) -> tuple[Problem, ...]:
+    """Add a warning for packages that cannot be locked, and replace the hints that would recommend `lock`."""
+    withheld = [(row, row.restriction) for row in rows if row.withheld and row.computed and row.restriction]
+    if not withheld:
+        return problems
+    matching = _find_matching_packages(entry, evidence.audit.source_answers)
+    platforms: dict[Restriction, set[str]] = {}
+    for row, restriction in withheld:
+        if not any(row.hash in package.hashes for package in matching):
+            platforms.setdefault(restriction, set()).update(map(str, row.platforms))
+    warnings = (
+        Problem(
+            code=ProblemCode.HASHES_WITHHELD,
+            severity=Severity.WARNING,
+            message=f"Hashes for {', '.join(sorted(names))} will not be added automatically: {restriction.reason}",
+            hint=_HINTS[restriction.kind],
+        )
+        for restriction, names in platforms.items()
+    )
+    hint = _HINTS[withheld[0][1].kind]
+    return (
+        *(replace(problem, hint=hint) if problem.code in _FIXED_BY_LOCK else problem for problem in problems),
+        *warnings,
+    )

@@ -1,0 +1,21 @@
+"""Why a hash must not be added to a lock file automatically."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+from msgspec import Struct
+
+
+class RestrictionKind(StrEnum):
+    """The rule that restricts a hash."""
+
+    POLICY = "policy"
+    UNMATCHED_MIRROR = "unmatched-mirror"
+
+
+class Restriction(Struct, frozen=True):
+    """A rule that restricts a hash, with a sentence that explains it."""
+
+    kind: RestrictionKind
+    reason: str
