@@ -14,6 +14,9 @@ from typing import Final, Self
 
 from msgspec import Struct
 
+from msgspec.structs import replace
+
+from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform, current_platform
 
 OVERRIDES: Final = ("TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG")
@@ -38,6 +41,8 @@ class Surroundings(Struct, frozen=True, kw_only=True):
     """Its system is named as Go does: `linux`, `darwin`, `windows`, `freebsd`, …"""
     directory: str
     """The folder in which the process was started, absolute."""
+    client: Client = Client.OPENTOFU
+    """The client whose search paths apply."""
 
     @classmethod
     def of_process(cls, environ: Mapping[str, str]) -> Self:
@@ -108,6 +113,8 @@ def main_file(surroundings: Surroundings, exists: Exists) -> MainFile | None:
     if folder is None:
         return None
     new, old = (folder / name for name in names)
+    if surroundings.client is Client.TERRAFORM:
+        return MainFile(path=old)
     xdg = None if surroundings.windows else surroundings.folder_of("XDG_CONFIG_HOME")
     if exists(new):
         return MainFile(path=new)
@@ -127,7 +134,7 @@ def config_folder(surroundings: Surroundings, exists: Exists) -> PurePath | None
     if home is None:
         return None
     folder = home / ".terraform.d"
-    return folder if xdg is None or exists(folder) else xdg / "opentofu"
+    return folder if xdg is None or surroundings.client is Client.TERRAFORM or exists(folder) else xdg / "opentofu"
 
 
 def data_folders(surroundings: Surroundings) -> tuple[PurePath, ...]:
@@ -138,7 +145,28 @@ def data_folders(surroundings: Surroundings) -> tuple[PurePath, ...]:
     home, xdg = surroundings.home, surroundings.folder_of("XDG_DATA_HOME")
     if home is None:
         return ()
-    return (home / ".terraform.d", *(() if xdg is None else (xdg / "opentofu",)))
+    if xdg is None or surroundings.client is Client.TERRAFORM:
+        return (home / ".terraform.d",)
+    return (home / ".terraform.d", xdg / "opentofu")
+
+
+def has_opentofu_only_files(surroundings: Surroundings, exists: Exists) -> bool:
+    """Return whether OpenTofu finds a file or directory that Terraform ignores. If not, both read the same files."""
+
+    def list_paths(client: Client) -> set[PurePath | None]:
+        selected = replace(surroundings, client=client)
+        main = main_file(selected, exists)
+        return {None if main is None else main.path, config_folder(selected, exists), *data_folders(selected)}
+
+    return any(path is not None and exists(path) for path in list_paths(Client.OPENTOFU) - list_paths(Client.TERRAFORM))
+
+
+def locate_netrc(surroundings: Surroundings) -> PurePath | None:
+    """Return the path in NETRC, or else the netrc file in the home directory."""
+    if path := surroundings.environ.get("NETRC"):
+        return surroundings.absolute(path)
+    home = surroundings.home
+    return None if home is None else home / ("_netrc" if surroundings.windows else ".netrc")
 
 
 def helper_folders(surroundings: Surroundings) -> tuple[PurePath, ...]:

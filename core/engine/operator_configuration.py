@@ -15,6 +15,7 @@ from lockwarden.core.cli_config.files import ON_DISK, ConfigFiles
 from lockwarden.core.cli_config.guarding import out_of_reach, refuse_helper
 from lockwarden.core.cli_config.loading import load_cli_config
 from lockwarden.core.cli_config.locations import Surroundings
+from lockwarden.core.cli_config.netrc import Netrc, load_netrc
 from lockwarden.core.cli_config.serving import effective_installation
 from lockwarden.core.cli_config.settings import BasicCredential, CliConfig, ProviderInstallation, TokenCredential
 from lockwarden.core.cli_config.stores import find_helper, oci_credential_store, token_store
@@ -43,6 +44,7 @@ class Configured(Struct, frozen=True, kw_only=True, dict=True):
     installation: ProviderInstallation
     """Also what the clients do by themselves where no file says anything."""
     tokens: TokenStore
+    netrc: Netrc
     files: ConfigFiles = ON_DISK
     """Where it was read, and is read on."""
     passed_over: tuple[str, ...] = ()
@@ -64,6 +66,8 @@ class Configured(Struct, frozen=True, kw_only=True, dict=True):
             config=config,
             installation=installation,
             tokens=token_store(config, surroundings),
+            # A change under review can name any host, which would then receive the password of a "default" entry.
+            netrc=load_netrc(surroundings, files, allow_default=not reach.roots),
             files=files,
             passed_over=passed_over,
         )

@@ -13,7 +13,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.engine.configured_sources import ORIGINS
-from lockwarden.core.engine.operator_configuration import Configured
+from lockwarden.core.engine.operator_configuration import Configured, ConfiguredOciCredentials
 from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.source_spelling import SourceSpec
 from lockwarden.core.evidence.events import Report, ignore
@@ -54,6 +54,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """Knows the credentials for OCI registries; without it they are asked anonymously."""
     configured: Configured | None = None
     """The operator's CLI configuration; without it there are no tokens, and the origin registries are asked."""
+    load_configuration: Callable[[Client], Configured] | None = None
+    """Returns a client's own CLI configuration. None if `configured` applies to every lock file."""
     recorder: Recorder | None = None
     """Hears of all that is asked and answered, when given."""
     evidence: OpenedEvidence | None = None
@@ -72,6 +74,13 @@ class Runtime(Struct, frozen=True, kw_only=True):
         return replace(
             self, evidence=evidence, configured=None, oci_credentials=None, notes=(*self.notes, evidence.note)
         )
+
+    def select_client(self, client: Client) -> Runtime:
+        """Return the runtime with a client's CLI configuration and credentials. Raises InputError if it is unusable."""
+        if self.configured is None or self.load_configuration is None or self.configured.surroundings.client is client:
+            return self
+        configured = self.load_configuration(client)
+        return replace(self, configured=configured, oci_credentials=ConfiguredOciCredentials(configured))
 
     def sources_for(self, options: AuditOptions) -> tuple[SourceSpec, ...]:
         """The sources that were named, or else those that the CLI configuration names."""
