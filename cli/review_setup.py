@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from itertools import groupby
 from pathlib import Path
 
 import msgspec.structs
@@ -107,9 +108,12 @@ class ReviewRun:
         def retried(event: AuditEvent) -> None:
             report(groups[0].settings, event)
 
-        async with audit_runner(self.options, self.runtime, retried) as runner:
-            for group in groups:
-                await _audited(runner, group, sources, platforms, partial(report, group.settings))
+        edited = sources != self.runtime.sources_for(self.options)
+        for runtime, batch in groupby(groups, lambda group: self.runtime.select_client(group.settings.client)):
+            specs = sources if edited else runtime.sources_for(self.options)
+            async with audit_runner(self.options, runtime, retried) as runner:
+                for group in batch:
+                    await _audited(runner, group, specs, platforms, partial(report, group.settings))
 
     async def _kept(self, provider: ProviderReview) -> tuple[Rerelease, ...]:
         from lockwarden.core.engine.rereleases import rereleases_of

@@ -13,7 +13,6 @@ from pathlib import Path, PurePath, PurePosixPath, PureWindowsPath
 from typing import Final, Self
 
 from msgspec import Struct
-
 from msgspec.structs import replace
 
 from lockwarden.core.values.clients import Client

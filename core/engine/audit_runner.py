@@ -11,6 +11,8 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, assert_never
 
+from msgspec.structs import replace
+
 from lockwarden.core.cli_config.settings import Method
 from lockwarden.core.engine.audit import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.engine.configured_sources import are_the_clients, overridden, repository_names, with_sources
@@ -122,7 +124,7 @@ class AuditRunner:
         chained = (
             configured is not None
             and not configured.passed_over
-            and tuple(specs.values()) == configured.sources
+            and tuple(replace(spec, id="") for spec in specs.values()) == configured.sources
             and are_the_clients(configured.installation, configured.surroundings)
         )
         planned = (with_sources(release, specs, chained=chained, reader=settings.reader) for release in releases)

@@ -102,11 +102,16 @@ def made_bundle(
     recorder: Recorder, loaded: Iterable[Loaded], choice: PlatformChoice, runtime: Runtime, *, tool: str
 ) -> bytes:
     """The bytes of a bundle with all that was heard in the audit of some lock files. Raises BundleTooLargeError."""
+    lock_files = [file.lock_file for file in loaded if file.lock_file is not None]
+    runtimes = {file.client: runtime.select_client(file.client) for file in lock_files}
+    services = {
+        client: configured.services(client)
+        for client in Client
+        if (configured := runtimes.get(client, runtime).configured) is not None
+    }
     return recorder.bundle(
         tool=tool,
-        lock_files=[lock_file_digest(each.lock_file.data) for each in loaded if each.lock_file is not None],
+        lock_files=[lock_file_digest(file.data) for file in lock_files],
         platforms=PlatformsRecord(wanted=sorted(map(str, choice.wanted)), explain=choice.explain, every=choice.every),
-        services={}
-        if runtime.configured is None
-        else {client: runtime.configured.services(client) for client in Client},
+        services=services,
     )

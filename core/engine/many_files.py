@@ -16,9 +16,9 @@ from lockwarden.core.engine.source_spelling import SourceSpec, name_sources
 from lockwarden.core.engine.wanted_platforms import policy_choice, wanted_platforms
 from lockwarden.core.evidence.events import Report, ignore
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.reports.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.result import FileProblem, FileResult, RunResult, UsedConfiguration
 from lockwarden.core.review.judging import Judging
 from lockwarden.core.review.of_other_providers import with_other_providers
 from lockwarden.core.review.recorded_evidence import HOW_TO_VOUCH
@@ -37,12 +37,58 @@ LockedRelease = tuple[ProviderAddress, Version]
 
 async def audit_files(loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report) -> RunResult:
     """Audit all files that could be read. Raises ToolError when a program is missing that the sources need."""
+    run = await _audit_by_client(loaded, options, runtime, report)
+    files = _with_other_providers(run.files)
+    evidence = _as_judged(run.evidence, (file.review for file in files if file.review is not None))
+    return replace(run, files=files, evidence=evidence)
+
+
+async def _audit_by_client(
+    loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report
+) -> RunResult:
+    """Audit each lock file with the sources and credentials of its own client."""
+    clients = dict.fromkeys(file.lock_file.client for file in loaded if file.lock_file is not None)
+    if runtime.configured is None or runtime.load_configuration is None or not clients:
+        return await _audit_with(runtime.sources_for(options), loaded, options, runtime, report)
+    results = {file.path: FileResult(path=file.path, problems=file.problems) for file in loaded}
+    sources: dict[str, SourceRef] = {}
+    used = UsedConfiguration(settings=options.settings)
+    for client in clients:
+        selected = runtime.select_client(client)
+        specs = _avoid_id_clashes(selected.sources_for(options), sources)
+        files = [file for file in loaded if file.lock_file is not None and file.lock_file.client is client]
+        run = await _audit_with(specs, files, options, selected, report)
+        results |= {file.path: file for file in run.files}
+        sources |= {source.id: source for source in run.sources}
+        used = _merge_configurations(used, run.configuration or UsedConfiguration())
+    return RunResult(
+        sources=tuple(sources.values()), files=tuple(results[file.path] for file in loaded), configuration=used
+    )
+
+
+def _avoid_id_clashes(specs: Sequence[SourceSpec], taken: Mapping[str, SourceRef]) -> tuple[SourceSpec, ...]:
+    """Name a source by its location if the other client has a different source with the same short ID."""
+    pairs = zip(specs, name_sources(specs), strict=True)
+    return tuple(spec if taken.get(ref.id, ref) == ref else replace(spec, id=spec.location) for spec, ref in pairs)
+
+
+def _merge_configurations(first: UsedConfiguration, second: UsedConfiguration) -> UsedConfiguration:
+    return replace(
+        first,
+        files=tuple(dict.fromkeys((*first.files, *second.files))),
+        replaced_hosts=tuple(sorted({*first.replaced_hosts, *second.replaced_hosts})),
+    )
+
+
+async def _audit_with(
+    specs: Sequence[SourceSpec], loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report
+) -> RunResult:
+    """Audit lock files that share one CLI configuration."""
     by_settings: defaultdict[ClientSettings, list[Loaded]] = defaultdict(list)
     for each in loaded:
         if each.lock_file is not None:
             by_settings[runtime.settings_of(each.lock_file)].append(each)
     results: dict[str, FileResult] = {}
-    specs = runtime.sources_for(options)
     unread = (FileResult(path=each.path, problems=each.problems) for each in loaded)
     used = runtime.used_configuration(options)
     evidence = None if runtime.evidence is None else runtime.evidence.recorded
@@ -60,9 +106,8 @@ async def audit_files(loaded: Sequence[Loaded], options: AuditOptions, runtime: 
                 review = reviewed(lock_file, made, settings, own, standards.with_audits(earlier), judging=judging)
                 problems = (*each.problems, *_about(review))
                 results[each.path] = FileResult(path=each.path, review=review, problems=problems)
-    told = _with_other_providers(results.get(each.path, each) for each in unread)
-    evidence = _as_judged(evidence, (each.review for each in told if each.review is not None))
-    return RunResult(sources=name_sources(specs), files=told, configuration=used, evidence=evidence)
+    audited = tuple(results.get(file.path, file) for file in unread)
+    return RunResult(sources=name_sources(specs), files=audited, configuration=used, evidence=evidence)
 
 
 def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]:
