@@ -13,10 +13,20 @@ from lockwarden.cli.option_declarations import format_option, host_options
 @click.command()
 @click.argument("addresses", metavar="[ADDRESS]...", nargs=-1)
 @click.option("--ask", is_flag=True, help="Ask the registries of OCI mirrors which repositories they have.")
+@click.option(
+    "--client",
+    type=click.Choice(("opentofu", "terraform")),
+    help="Client whose configuration to show. Default: the one named in the current directory's lock file.",
+)
 @host_options
 @format_option
 def config(
-    addresses: tuple[str, ...], form: str, ask: bool, insecure_http: tuple[str, ...], token_host: tuple[str, ...]
+    addresses: tuple[str, ...],
+    form: str,
+    ask: bool,
+    insecure_http: tuple[str, ...],
+    token_host: tuple[str, ...],
+    client: str | None,
 ) -> int:
     """Show what your CLI configuration means.
 
@@ -26,7 +36,7 @@ def config(
     """
     from lockwarden.cli.config import config
 
-    return config(addresses, form=form, ask=ask, insecure_http=insecure_http, token_host=token_host)
+    return config(addresses, form=form, ask=ask, insecure_http=insecure_http, token_host=token_host, client=client)
 
 
 @click.command()

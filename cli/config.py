@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Iterator
 
+from msgspec.structs import replace
+
 from lockwarden.cli.config_json import as_json
 from lockwarden.cli.config_lines import AskedRegistry, ConfigReport, ServedProvider, text_lines
 from lockwarden.cli.interruption import run_to_end
@@ -28,21 +30,31 @@ from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import ExitCode, code_for
 from lockwarden.core.system.surroundings import environment
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import NotThereError, SourceError
 from lockwarden.core.values.severity import Severity
 
 
 def config(
-    addresses: tuple[str, ...], *, form: str, ask: bool, insecure_http: tuple[str, ...], token_host: tuple[str, ...]
+    addresses: tuple[str, ...],
+    *,
+    form: str,
+    ask: bool,
+    insecure_http: tuple[str, ...],
+    token_host: tuple[str, ...],
+    client: str | None = None,
 ) -> int:
     """Print it and return the exit code: 1 for errors in it and for providers that nothing serves, 2 when a file of it
     cannot be read, 3 when a registry was to be asked and did not answer. Raises InputError.
     """
     settings_here()
     options = _options(insecure_http, token_host)
-    asked = tuple(ProviderAddress.parse(text) for text in addresses)
-    configured = Configured.of(Surroundings.of_process(environment()))
-    loaded = () if asked else tuple(_here())
+    local = tuple(_here())
+    detected = next((file.lock_file.client for file in local if file.lock_file is not None), Client.OPENTOFU)
+    selected = Client(client or detected)
+    asked = tuple(ProviderAddress.parse(text, default_registry=selected.default_registry) for text in addresses)
+    configured = Configured.of(replace(Surroundings.of_process(environment()), client=selected))
+    loaded = () if asked else local
     complain_of(loaded)
     tell(each for each in configured.config.diagnostics if each.unreadable)
     locked = (entry.address for each in loaded if each.lock_file is not None for entry in each.lock_file.providers)

@@ -6,6 +6,8 @@ import os
 from collections.abc import Iterator
 from functools import partial
 
+from msgspec.structs import replace
+
 from lockwarden.cli.audits import run_watched
 from lockwarden.cli.output import complain, show
 from lockwarden.cli.own_settings import options_here
@@ -14,6 +16,7 @@ from lockwarden.core.engine.getting_modules import GotModule, get_module, gettab
 from lockwarden.core.engine.options import GivenOptions
 from lockwarden.core.reports.text_report import shown
 from lockwarden.core.review.exit_codes import ExitCode, code_of_failure
+from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import ArchiveError, SourceError
 
 
@@ -24,7 +27,7 @@ def get(source: str, folder: str, given: GivenOptions) -> int:
     """
     options = options_here(given)
     wanted = gettable(source)
-    runtime = process_runtime(options)
+    runtime = process_runtime(replace(options, client=Client.OPENTOFU))  # Only OpenTofu supports OCI modules.
     try:
         got = run_watched(partial(get_module, wanted, folder, options), runtime)
     except (SourceError, ArchiveError) as error:

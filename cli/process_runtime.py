@@ -17,8 +17,7 @@ def process_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursi
     runtime = guarded_runtime(options, paths, recursive=recursive)
     for words in runtime.notes:
         complain(words, prefix="lockwarden: note: ")
-    if runtime.configured is not None:
-        tell(each for each in runtime.configured.config.diagnostics if each.severity is not Severity.NOTE)
+    tell(diagnostic for diagnostic in runtime.diagnostics if diagnostic.severity is not Severity.NOTE)
     return prepare_cache(runtime, options, _print_warning)
 
 

@@ -47,7 +47,8 @@ class ConflictFilesOnDisk:
 
         loaded = sides_to_audit(conflict, self._finder)
         within_limits(loaded)
-        options = replace(self._options, sources=sources, platforms=platforms)
+        edited = sources != self._place.sources_for(self._options)
+        options = replace(self._options, sources=sources if edited else self._options.sources, platforms=platforms)
         result = await audit_files(loaded, options, self._place, ignore)
         return tuple(each.review for each in result.files if each.review is not None)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import site
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -12,7 +13,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.cli_config.files import ON_DISK
 from lockwarden.core.cli_config.guarding import guarded, refuse_source, refuse_user_site
-from lockwarden.core.cli_config.locations import Surroundings
+from lockwarden.core.cli_config.locations import Surroundings, has_opentofu_only_files
 from lockwarden.core.engine.operator_configuration import Configured, ConfiguredOciCredentials
 from lockwarden.core.engine.options import AuditOptions
 from lockwarden.core.engine.runtime import Runtime
@@ -26,6 +27,7 @@ from lockwarden.core.store.hcl_tables import Tables
 from lockwarden.core.store.package_files import FACTS, PACKAGES, make_private
 from lockwarden.core.store.user_key import KEY_FILE
 from lockwarden.core.system.surroundings import cache_folder, clock, environment, proxies, state_folder
+from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.severity import Severity
 
@@ -42,7 +44,8 @@ def guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursi
     passed over, or refused. Raises CliConfigError when a file of the configuration cannot be read: then nobody knows
     which sources are meant. Raises InputError for what is refused.
     """
-    reach = Reach.of(tuple(paths) or (".",), recursive=recursive) if options.base else NO_REACH
+    paths = tuple(paths) or (".",)
+    reach = Reach.of(paths, recursive=recursive) if options.base else NO_REACH
     directory = str(Path.cwd())
     environ = guarded(environment(), directory, reach)
     if site.ENABLE_USER_SITE:
@@ -50,12 +53,33 @@ def guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursi
     for each in options.sources:
         check_source(each, directory, reach)
     files = _at_base(reach, options.base, environ, directory) if reach.roots else None
-    configured = Configured.of(Surroundings.of_process(environ), reach, files or ON_DISK)
-    configured.config.checked()
-    if files is not None:
-        configured.oci_credentials.files()  # at once, so that what is refused is refused before anything is asked
-    runtime = replace(own_runtime(environ, configured), reach=reach)
-    return _without_cache_in_reach(replace(runtime, notes=(*_notes(configured, files),)), directory)
+    surroundings = Surroundings.of_process(environ)
+
+    @functools.cache
+    def load_configuration(client: Client) -> Configured:
+        configured = Configured.of(replace(surroundings, client=client), reach, files or ON_DISK)
+        configured.config.checked()
+        if files is not None:
+            configured.oci_credentials.files()  # Reject credential files in the working tree before any request.
+        return configured
+
+    clients: tuple[Client, ...] = (options.client or Client.OPENTOFU,)
+    per_client = options.client is None and has_opentofu_only_files(surroundings, (files or ON_DISK).exists)
+    if per_client:
+        from lockwarden.core.engine.client_selection import detect_clients
+
+        finder = finder_for(options, Runtime(environ=environ, now=clock, cache_folder=None))
+        clients = detect_clients(paths, finder, base=options.base, recursive=recursive)
+    configurations = [load_configuration(client) for client in clients]
+    diagnostics = (diagnostic for configured in configurations for diagnostic in configured.config.diagnostics)
+    runtime = replace(
+        own_runtime(environ, configurations[0]),
+        load_configuration=load_configuration if per_client else None,
+        reach=reach,
+        diagnostics=tuple(dict.fromkeys(diagnostics)),
+        notes=tuple(dict.fromkeys(note for configured in configurations for note in _notes(configured, files))),
+    )
+    return _without_cache_in_reach(runtime, directory)
 
 
 def _at_base(reach: Reach, base: str, environ: Mapping[str, str], directory: str) -> AtBase:

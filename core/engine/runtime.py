@@ -23,6 +23,7 @@ from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.result import UsedConfiguration
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.diagnostics import Diagnostic
 
 if TYPE_CHECKING:
     import httpx
@@ -56,6 +57,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """The operator's CLI configuration; without it there are no tokens, and the origin registries are asked."""
     load_configuration: Callable[[Client], Configured] | None = None
     """Returns a client's own CLI configuration. None if `configured` applies to every lock file."""
+    diagnostics: tuple[Diagnostic, ...] = ()
+    """Problems in the CLI configurations of the clients in this run."""
     recorder: Recorder | None = None
     """Hears of all that is asked and answered, when given."""
     evidence: OpenedEvidence | None = None
