@@ -20,6 +20,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.sources.port import OpenRelease, Source
 from lockwarden.core.system.allowance import AuditLimits, Total, begin_allowance
+from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.hints import Action, Hint
@@ -86,10 +87,11 @@ async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
     at_once = asyncio.Semaphore(_RELEASES_AT_ONCE)
     slots = asyncio.Semaphore(plan.jobs)
     total = Total()
+    timeouts = ReleaseTimeouts()
 
     async def one(release: ReleasePlan) -> Audit:
         async with at_once:
-            return await _ReleaseAudit(plan, release, report, slots, total).run()
+            return await _ReleaseAudit(plan, release, report, slots, total).run(timeouts)
 
     async with asyncio.TaskGroup() as group:
         tasks = [group.create_task(one(release)) for release in plan.releases]
@@ -114,10 +116,10 @@ class _ReleaseAudit(Struct, dict=True):
         chosen = self.release.sources
         return tuple(source for source in self.plan.sources if chosen is None or source.ref.id in chosen)
 
-    async def run(self) -> Audit:
+    async def run(self, timeouts: ReleaseTimeouts) -> Audit:
         begin_allowance(self.plan.limits, self.total)
         try:
-            async with asyncio.timeout(self.plan.limits.seconds):
+            async with timeouts.limit(self.plan.limits.seconds):
                 await self._open_all()
                 await self._check((source, platform) for source in self.opened for platform in self._wanted(source))
                 if self.plan.platforms.explain:
@@ -151,7 +153,7 @@ class _ReleaseAudit(Struct, dict=True):
     async def _check(self, packages: Iterable[tuple[str, Platform]]) -> None:
         async def check_one(source: str, platform: Platform) -> None:
             self.asked.add((source, platform))
-            async with self.slots:
+            async with track_download(self.slots):
                 await self.opened[source].check(platform)
 
         async with asyncio.TaskGroup() as group:

@@ -22,6 +22,7 @@ from lockwarden.core.http.redirect_policy import (
     unreadable_target,
 )
 from lockwarden.core.http.request_reporting import UNREPORTED, RequestReporting
+from lockwarden.core.system.release_timeouts import queue_for
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.urls import host_of, redacted
 
@@ -138,7 +139,7 @@ async def exchange(
         secrets = takes_secrets(url, hosts=ask.secret_hosts, plain=ask.plain_secrets, so_far=secrets)
         if secrets and ask.sent_to is not None:
             ask.sent_to.add(host_of(url))
-        async with slots.of(url):
+        async with queue_for(slots.of(url)):
             with ask.reporting.request(host_of(url), ask.stage) as number:
                 headers = headers_to_send(ask.headers, secrets=secrets)
                 request = client.build_request(ask.method, url, headers=headers, timeout=ask.timeout)

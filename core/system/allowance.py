@@ -26,7 +26,7 @@ class AuditLimits(Struct, frozen=True, kw_only=True):
     """How much one release may ask for, over all its sources. Real ones stay below a hundredth of most."""
 
     seconds: float = 600.0
-    """From its first question to its last answer, as a clock on the wall has it."""
+    """From the first request to the last response, excluding time lost to other releases' downloads."""
     gpg_seconds: float = 60.0
     """While gpg runs, all runs together. One takes some hundredths."""
     document_bytes: int = 32 * _MIB

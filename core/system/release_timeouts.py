@@ -1,0 +1,94 @@
+"""Per-release timeouts that exclude the time lost to other releases' downloads.
+
+While a release fetches packages, its clock runs at its share of all active downloads: a quarter speed with 2 of 8, and
+not at all while it is only queued. That approximates the time it would take alone. The shares add up to one, so a
+stalled audit still ends.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterator
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, contextmanager, nullcontext
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import Final
+
+
+class ReleaseTimeouts:
+    """The timeouts of all releases in one audit."""
+
+    def __init__(self) -> None:
+        self._clocks: set[_Clock] = set()
+
+    @asynccontextmanager
+    async def limit(self, seconds: float) -> AsyncIterator[None]:
+        """Run one release's audit in this block. Raises TimeoutError when it has used up `seconds`."""
+        async with asyncio.timeout(seconds) as timeout:
+            clock = _Clock(self._clocks, timeout, remaining=seconds, updated_at=asyncio.get_running_loop().time())
+            self._clocks.add(clock)
+            token = _CLOCK.set(clock)
+            try:
+                yield
+            finally:
+                _CLOCK.reset(token)
+                self._clocks.remove(clock)
+
+
+@dataclass(eq=False)
+class _Clock:
+    all_clocks: set[_Clock]
+    timeout: asyncio.Timeout
+    remaining: float
+    updated_at: float
+    speed: float = 1.0
+    downloads: int = 0
+    queued: int = 0
+
+    @property
+    def active(self) -> int:
+        return max(self.downloads - self.queued, 0)
+
+    @contextmanager
+    def track(self, *, downloads: int = 0, queued: int = 0) -> Iterator[None]:
+        self._add(downloads, queued)
+        try:
+            yield
+        finally:
+            self._add(-downloads, -queued)
+
+    def _add(self, downloads: int, queued: int) -> None:
+        self.downloads += downloads
+        self.queued += queued
+        total_active = sum(clock.active for clock in self.all_clocks)
+        for clock in self.all_clocks:
+            clock.set_speed(clock.active / total_active if clock.downloads and total_active else 1.0)
+
+    def set_speed(self, speed: float) -> None:
+        if speed == self.speed or self.timeout.expired():
+            return
+        now = asyncio.get_running_loop().time()
+        self.remaining -= (now - self.updated_at) * self.speed
+        self.updated_at, self.speed = now, speed
+        self.timeout.reschedule(now + self.remaining / speed if speed else None)
+
+
+_CLOCK: Final[ContextVar[_Clock]] = ContextVar("release_clock")
+
+
+@asynccontextmanager
+async def track_download(slot: AbstractAsyncContextManager[object]) -> AsyncIterator[None]:
+    """Hold `slot` for one download of the current release. Use it inside `ReleaseTimeouts.limit`."""
+    with _CLOCK.get().track(downloads=1):
+        async with queue_for(slot):
+            yield
+
+
+@asynccontextmanager
+async def queue_for(slot: AbstractAsyncContextManager[object]) -> AsyncIterator[None]:
+    """Hold `slot`. The current download, if any, is not active while it waits for the slot."""
+    clock = _CLOCK.get(None)
+    async with AsyncExitStack() as stack:
+        with nullcontext() if clock is None else clock.track(queued=1):
+            await stack.enter_async_context(slot)
+        yield

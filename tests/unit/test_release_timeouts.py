@@ -1,0 +1,64 @@
+"""A release's timeout excludes queueing and link sharing. These tests run on a simulated clock."""
+
+from __future__ import annotations
+
+import asyncio
+import selectors
+from collections.abc import Sequence
+
+import pytest
+
+from lockwarden.core.system.release_timeouts import ReleaseTimeouts, queue_for, track_download
+
+TIMEOUT = 60
+
+
+class SkippingSelector(selectors.SelectSelector):
+    now = 0.0
+
+    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
+        assert timeout is not None, "deadlock: no timer is pending"
+        self.now += timeout
+        return []
+
+
+class SimulatedLoop(asyncio.SelectorEventLoop):
+    def __init__(self) -> None:
+        self.clock = SkippingSelector()
+        super().__init__(self.clock)
+
+    def time(self) -> float:
+        return self.clock.now
+
+
+def simulate(releases: Sequence[Sequence[int]], jobs: int, per_host: int) -> list[bool]:
+    """Return which releases finish. Each package is given as the seconds it needs with the link to itself."""
+    timeouts, link = ReleaseTimeouts(), asyncio.Lock()
+    job_slots, host_slots = asyncio.Semaphore(jobs), asyncio.Semaphore(per_host)
+
+    async def download(seconds: int) -> None:
+        async with track_download(job_slots), queue_for(host_slots):
+            for _ in range(seconds):
+                async with link:
+                    await asyncio.sleep(1)
+
+    async def audit(packages: Sequence[int]) -> bool:
+        try:
+            async with timeouts.limit(TIMEOUT), asyncio.TaskGroup() as group:
+                for seconds in packages:
+                    group.create_task(download(seconds))
+        except TimeoutError:
+            return False
+        return True
+
+    async def audit_all() -> list[bool]:
+        return await asyncio.gather(*map(audit, releases))
+
+    with asyncio.Runner(loop_factory=SimulatedLoop) as runner:
+        return runner.run(audit_all())
+
+
+@pytest.mark.parametrize(("jobs", "per_host"), [(1, 6), (8, 6), (64, 1), (64, 64)])
+def test_only_a_release_that_is_too_slow_alone_times_out(jobs: int, per_host: int) -> None:
+    releases = [[35, 35], [10**6], *[[25, 25]] * 8, [50]]
+    assert simulate(releases, jobs, per_host) == [False, False, *[True] * 9]
