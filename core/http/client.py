@@ -16,7 +16,7 @@ import httpx
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import Report, RetryScheduled, ignore
-from lockwarden.core.http.connections import open_client, uses_a_proxy
+from lockwarden.core.http.connections import open_client
 from lockwarden.core.http.documents import HttpDocument, read_document
 from lockwarden.core.http.exchanges import (
     HostSlots,
@@ -28,6 +28,7 @@ from lockwarden.core.http.exchanges import (
     exchange,
 )
 from lockwarden.core.http.host_tokens import CredentialsLookup, HostTokens, no_credentials
+from lockwarden.core.http.proxies import uses_proxy
 from lockwarden.core.http.redirect_policy import MOST_REDIRECTS
 from lockwarden.core.http.request_reporting import RequestReporting
 from lockwarden.core.http.retries import Retry, RetryBudget, limits_requests, may_pass
@@ -362,7 +363,7 @@ class HttpClient:
         raise error
 
     async def _with_issuer(self, failure: TransportFailure, url: httpx.URL) -> TransportFailure:
-        if self._transport is not None or uses_a_proxy(self.settings.proxies):
+        if self._transport is not None or uses_proxy(self.settings.proxies, url):
             return failure
         from lockwarden.core.http.transport_errors import with_issuer
 

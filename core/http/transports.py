@@ -1,9 +1,9 @@
-"""What httpx sends its requests through when no proxy stands between: httpcore's pool over connections of our own."""
+"""Transports for httpx: connection pools with fast TLS reads, direct or through a proxy."""
 
 from __future__ import annotations
 
 import ssl
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import contextmanager
 from types import TracebackType
 from typing import Final, Self
@@ -11,19 +11,23 @@ from typing import Final, Self
 import httpcore
 import httpx
 
+from lockwarden.core.http.proxies import bypasses_proxy
 from lockwarden.core.http.wide_reads import WideReads
 
 _IDLE_SECONDS: Final = 5.0
 """How long a connection that nobody uses is kept."""
 
 
-class DirectTransport(httpx.AsyncBaseTransport):
+class PooledTransport(httpx.AsyncBaseTransport):
     """HTTP/1.1 over TLS with keep-alive; a pool of connections to any number of hosts."""
 
-    def __init__(self, context: ssl.SSLContext, *, connections: int, idle: int) -> None:
+    def __init__(
+        self, context: ssl.SSLContext, *, connections: int, idle: int, proxy: httpx.Proxy | None = None
+    ) -> None:
         """`connections` in all at the same time, of which `idle` are kept for later requests."""
         self._pool = httpcore.AsyncConnectionPool(
             ssl_context=context,
+            proxy=None if proxy is None else _convert_proxy(proxy, context),
             max_connections=connections,
             max_keepalive_connections=idle,
             keepalive_expiry=_IDLE_SECONDS,
@@ -60,6 +64,38 @@ class DirectTransport(httpx.AsyncBaseTransport):
     async def aclose(self) -> None:
         """Close all connections."""
         await self._pool.aclose()
+
+
+class ProxyRouter(httpx.AsyncBaseTransport):
+    """Sends each request through the proxy for its scheme, unless its host bypasses the proxy."""
+
+    def __init__(
+        self, direct: PooledTransport, proxied: Mapping[str, PooledTransport], proxies: Mapping[str, str]
+    ) -> None:
+        self._direct = direct
+        self._proxied = proxied
+        self._proxies = proxies
+
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        """Send a request. Raises httpx's exceptions."""
+        transport = self._proxied.get(request.url.scheme)
+        if transport is None or bypasses_proxy(self._proxies, request.url):
+            transport = self._direct
+        return await transport.handle_async_request(request)
+
+    async def aclose(self) -> None:
+        """Close all connections."""
+        for transport in (self._direct, *self._proxied.values()):
+            await transport.aclose()
+
+
+def _convert_proxy(proxy: httpx.Proxy, context: ssl.SSLContext) -> httpcore.Proxy:
+    url = proxy.url
+    return httpcore.Proxy(
+        httpcore.URL(scheme=url.raw_scheme, host=url.raw_host, port=url.port, target=url.raw_path),
+        auth=proxy.raw_auth,
+        ssl_context=context if url.scheme == "https" else None,
+    )
 
 
 class _Body(httpx.AsyncByteStream):

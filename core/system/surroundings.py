@@ -27,10 +27,12 @@ def clock() -> datetime:
 
 
 def proxies() -> Mapping[str, str]:
-    """The proxies that the environment names, or else the system's settings, by scheme; `no` for who needs none."""
-    from urllib.request import getproxies
-
-    return getproxies()
+    """Return the proxy variables by prefix (`no` for NO_PROXY). As in Go, the upper-case name takes precedence."""
+    return {
+        prefix: value
+        for prefix in ("https", "http", "all", "no")
+        if (value := os.environ.get(f"{prefix.upper()}_PROXY") or os.environ.get(f"{prefix}_proxy"))
+    }
 
 
 def cache_folder() -> Path:
