@@ -28,6 +28,8 @@ from lockwarden.core.values.urls import host_of, redacted
 ANONYMOUS: Final = "anonymous"
 NOT_ASKED: Final = "recorded evidence, nobody was asked"
 CATALOG_SCOPE: Final = "registry:catalog:*"
+_EXTRA_READ_ACTIONS: Final = frozenset({"metadata_read", "content_read", "read", "list"})
+"""Read-only actions that a challenge may add to `pull`. Azure requires `metadata_read` to list tags."""
 _CONFIGURE: Final = "add an oci_credentials block for {domain} to the CLI configuration, or log in to the registry"
 
 
@@ -45,13 +47,14 @@ class Access:
     """The registry's `/v2/`."""
     repository: OciRepository
     scope: str
-    """What tokens are asked for; never what the registry says, which could name another repository."""
+    """The minimum token scope. A challenge can add read actions, but never write actions or another repository."""
     lookup: OciCredentialsLookup
     token_hosts: frozenset[str]
     """Hosts in comparison form, beside the registry's, that the operator lets see credentials for a token."""
     now: Callable[[], float]
     """Seconds on a clock that never goes back."""
     _header: str = field(default="", repr=False)
+    _extra_actions: set[str] = field(default_factory=set)
     _good_until: float | None = None
     _credential: OciCredential | None = None
     _looked_up: bool = False
@@ -93,16 +96,28 @@ class Access:
         Raises NoAnswerError when there is none, and what the lookup raises.
         """
         async with self._lock:
-            if self._header and self._header != refused:
+            offered = challenges_in(challenge)
+            new_actions = self._find_read_actions(offered) - self._extra_actions
+            self._extra_actions |= new_actions
+            if self._header and self._header != refused and not new_actions:
                 return self._header  # somebody else was faster
             self._header, self._good_until = "", None
-            offered = challenges_in(challenge)
             for scheme in ("bearer", "basic"):  # a token is worth less to a thief than a password
                 for each in offered:
                     if each.scheme == scheme:
                         await self._answer(each, stage)
                         return self._header
             raise self._no_way_in(offered, stage)
+
+    def _find_read_actions(self, challenges: tuple[Challenge, ...]) -> set[str]:
+        """Return the additional read actions that the challenges name for this repository."""
+        actions: set[str] = set()
+        for challenge in challenges:
+            for scope in challenge.parameters.get("scope", "").split():
+                resource, _, names = scope.rpartition(":")
+                if resource == self.scope.rpartition(":")[0]:
+                    actions.update(names.split(","))
+        return actions & _EXTRA_READ_ACTIONS
 
     async def _answer(self, challenge: Challenge, stage: Stage) -> None:
         await self._way_in(challenge, stage)
@@ -145,7 +160,7 @@ class Access:
         request = TokenRequest(
             realm=realm,
             service=challenge.parameters.get("service", ""),
-            scope=self.scope,
+            scope=",".join([self.scope, *sorted(self._extra_actions)]),
             plain_secrets=self.plain,
         )
         if given is not None:

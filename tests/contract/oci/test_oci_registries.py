@@ -29,6 +29,7 @@ from lockwarden.core.oci.tags import list_tags
 from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_templates import UriTemplate
 from lockwarden.core.values.versions import Version
@@ -285,6 +286,32 @@ def test_a_token_of_one_repository_is_not_used_for_another(asking: Asking, pushe
     for request in asking.server.journal.requests:
         if request.path.startswith("/v2/") and request.authorization is not None:
             assert (request.authorization.removeprefix("Bearer "), scope_of(request.path)) in guarded.given
+
+
+@pytest.mark.parametrize(
+    ("challenge_scope", "actions"),
+    [
+        ("{resource}:metadata_read", "pull,metadata_read"),
+        ("repository:other:pull {resource}:push,delete,*,metadata_write,metadata_read", "pull,metadata_read"),
+        ("repository:other:metadata_read", "pull"),
+    ],
+)
+def test_token_scope_gains_only_read_actions_for_the_same_repository(
+    asking: Asking, pushed: Registry, challenge_scope: str, actions: str
+) -> None:
+    resource = "repository:mirror/example.test/acme/plain"
+    guarded = gate(pushed.respond)
+    asking.server.serve(guarded.respond)
+
+    async def work(registries: Registries) -> None:
+        access = access_to(registries)
+        await list_tags(registries, access)
+        challenge = f'Bearer realm="{guarded.realm}",scope="{challenge_scope.format(resource=resource)}"'
+        # A concurrent request, sent before the pull token arrived, must not reuse that token if it needs more.
+        await access.renewed(challenge, "", stage=Stage.PACKAGE)
+
+    asking.run(work, credentials=known())
+    assert guarded.given[-1][1] == f"{resource}:{actions}"
 
 
 def test_a_token_that_is_taken_back_is_asked_for_anew_once(asking: Asking, pushed: Registry) -> None:
