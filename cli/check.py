@@ -14,7 +14,7 @@ from lockwarden.cli.option_declarations import REPORTS
 from lockwarden.cli.output import complain_of, out, show, tell_left_out
 from lockwarden.cli.own_settings import options_here
 from lockwarden.cli.process_runtime import process_runtime
-from lockwarden.cli.report_files import report_file
+from lockwarden.cli.report_files import report_file, warn_truncated
 from lockwarden.core import __version__
 from lockwarden.core.engine.check import run_check
 from lockwarden.core.engine.lock_files import LoadedFiles
@@ -98,7 +98,7 @@ def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerel
         case "json":
             from lockwarden.core.reports.json_report import json_report
 
-            return json_report(result, version=__version__, rereleases=kept)
+            return json_report(result, version=__version__, rereleases=kept, on_omitted=warn_truncated)
         case "markdown":
             from lockwarden.core.reports.markdown import markdown_report
 

@@ -13,6 +13,7 @@ from lockwarden.cli.audits import run_watched
 from lockwarden.cli.output import complain, out, show
 from lockwarden.cli.own_settings import options_here
 from lockwarden.cli.process_runtime import process_runtime
+from lockwarden.cli.report_files import warn_truncated
 from lockwarden.core.engine.module_comparing import compare_copies
 from lockwarden.core.engine.module_diffing import diff_packages
 from lockwarden.core.engine.module_listing import list_modules
@@ -67,7 +68,7 @@ def modules(
     code = exit_code_of(listings)
     told = [*module_lines(listings), *diff_lines(diffs)]
     if form == "json":
-        out(modules_json(listings, code, diffs=diffs))
+        out(modules_json(listings, code, diffs=diffs, on_omitted=warn_truncated))
     else:
         show(shown(told))
     return int(code)

@@ -14,7 +14,7 @@ from lockwarden.cli.cluster_options import audit_workers, cluster_place
 from lockwarden.cli.option_declarations import ORGANISATION_REPORTS
 from lockwarden.cli.output import complain, out
 from lockwarden.cli.process_runtime import process_runtime
-from lockwarden.cli.report_files import report_file
+from lockwarden.cli.report_files import report_file, warn_truncated
 from lockwarden.core import __version__
 from lockwarden.core.engine.options import AuditOptions, GivenOptions, read_options
 from lockwarden.core.engine.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
@@ -86,7 +86,7 @@ def in_form(tables: OrganisationTables, form: str, *, made: datetime | None = No
         case "json":
             from lockwarden.core.reports.organisation.json_report import json_organisation
 
-            return json_organisation(tables, version=__version__)
+            return json_organisation(tables, version=__version__, on_omitted=warn_truncated)
         case "markdown":
             from lockwarden.core.reports.organisation.markdown import markdown_organisation
 

@@ -7,6 +7,8 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from lockwarden.cli.output import complain
+from lockwarden.core.reports.bounds import MAX_JSON_SIZE
 from lockwarden.core.system.named_files import write_named_file
 from lockwarden.core.values.errors import InputError
 
@@ -41,3 +43,13 @@ def _example(forms: Collection[str]) -> str:
 def _listed(words: Iterable[str]) -> str:
     *others, last = words
     return f"{', '.join(others)} and {last}"
+
+
+def warn_truncated(omitted: int) -> None:
+    """Warn on stderr that a JSON report is incomplete."""
+    complain(
+        f"The JSON report is incomplete: {omitted} items were omitted to fit the {MAX_JSON_SIZE // 1_000_000} MB limit."
+        " The exit code still covers them.",
+        hint="Check fewer paths per run to get complete reports.",
+        prefix="lockwarden: warning: ",
+    )

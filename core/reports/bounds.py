@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Sequence
-from typing import TypeVar
+from collections.abc import Callable, Iterable, Sequence
+from typing import Final, TypeVar
 
 from msgspec import to_builtins
 
+from lockwarden.core.reports.json_text import json_text
 from lockwarden.core.values.hints import encode_hint
 
 Bounded = TypeVar("Bounded")
+MAX_JSON_SIZE: Final = 50_000_000
+"""Bytes of a JSON report as written, including indentation."""
+_PROVIDER_ITEM_DEPTH: Final = 6
+"""The indentation level of an item such as `lock_files[].providers[].hashes[]`."""
 
 
 def shortened(text: str, limit: int) -> str:
@@ -30,7 +35,9 @@ def first_of(lines: Sequence[str], limit: int) -> tuple[str, ...]:
 class Room:
     """How many bytes a part of a JSON report may still take. What has no room is left out, and counted by its name."""
 
-    def __init__(self, size: int) -> None:
+    def __init__(self, size: int, *, depth: int | None = None) -> None:
+        """Measure items at indentation level `depth`, or unindented without one."""
+        self._depth = depth
         self.left = size
         self.omitted: dict[str, int] = {}
 
@@ -39,7 +46,7 @@ class Room:
         kept: list[Bounded] = []
         full = False
         for item in items:
-            size = 0 if full else len(json.dumps(to_builtins(item, enc_hook=encode_hint)))
+            size = 0 if full else self._measure(item)
             full = full or size > self.left
             if full:
                 self.omitted[name] = self.omitted.get(name, 0) + 1
@@ -48,24 +55,52 @@ class Room:
                 kept.append(item)
         return kept
 
+    def _measure(self, item: object) -> int:
+        if self._depth is None:
+            return len(json.dumps(to_builtins(item, enc_hook=encode_hint)))
+        text = json_text(to_builtins(item, enc_hook=encode_hint))
+        return len(text) + len(",") + 2 * self._depth * text.count("\n")
+
 
 class Shares:
     """Divides what a JSON report may take among the providers that are still to come."""
 
-    def __init__(self, left: int, providers: int) -> None:
+    def __init__(self, left: int, providers: int, *, equal: bool) -> None:
+        """Give providers `equal` shares, or else let each use all remaining space."""
+        self._equal = equal
         self.left = left
         self.omitted = 0
         self._providers = providers
 
+    @property
+    def _share(self) -> int:
+        return self.left // self._providers if self._equal else self.left
+
     def give(self) -> Room:
         """The room of the next provider."""
-        return Room(self.left // self._providers)
+        return Room(self._share, depth=_PROVIDER_ITEM_DEPTH)
 
     def settle(self, given: Room) -> None:
         """Take back what a provider did not need."""
-        self.left -= self.left // self._providers - given.left
+        self.left -= self._share - given.left
         self.omitted += sum(given.omitted.values())
         self._providers -= 1
+
+
+def fit_json(render: Callable[[int], tuple[str, int]], limit: int, on_omitted: Callable[[int], None] | None) -> str:
+    """Return the complete report if it fits in `limit` bytes, or else a truncated one.
+
+    `render` takes a byte budget for the items that may be omitted, and returns the text and the number omitted.
+    `on_omitted` is called with that number if the result is incomplete.
+    """
+    text, omitted = render(limit)
+    if omitted or len(text) > limit:
+        del text  # up to 50 MB
+        required_size = len(render(0)[0])
+        text, omitted = render(max(limit - required_size, 0))
+    if omitted and on_omitted is not None:
+        on_omitted(omitted)
+    return text
 
 
 def bounded_text(lines: Iterable[str], limit: int) -> str:

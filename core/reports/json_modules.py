@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Final, Literal, Self
 
 import msgspec
@@ -15,7 +15,7 @@ from lockwarden.core.modules.lock_changes import LockChange, LockChangeKind
 from lockwarden.core.modules.module_lock import LockedModule
 from lockwarden.core.modules.pinning import Pinning
 from lockwarden.core.modules.resolution import Resolved
-from lockwarden.core.reports.bounds import Room, shortened
+from lockwarden.core.reports.bounds import MAX_JSON_SIZE, Room, fit_json, shortened
 from lockwarden.core.reports.json_package_diff import PackageDiffJson
 from lockwarden.core.reports.json_text import json_text
 from lockwarden.core.reports.json_values import Time, time_json
@@ -27,8 +27,6 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.source_redaction import redacted_source
 
-MAX_SIZE: Final = 16_000_000
-"""Bytes of the calls before the text is indented."""
 _LONGEST: Final = 200
 
 
@@ -255,13 +253,21 @@ def modules_json(
     exit_code: ExitCode,
     *,
     diffs: Iterable[DiffedCall] | None = None,
-    limit: int = MAX_SIZE,
+    limit: int = MAX_JSON_SIZE,
+    on_omitted: Callable[[int], None] | None = None,
 ) -> str:
     """The listings as one JSON object. Calls that have no room in some `limit` bytes are counted."""
-    room = Room(limit)
-    configurations = [RootModuleJson.of(each, room) for each in listings]
-    told = UNSET if diffs is None else room.taken("diffs", map(PackageDiffJson.of, diffs))
-    omitted = sum(room.omitted.values())
-    return json_text(
-        ModulesJson(exit_code=exit_code, configurations=configurations, diffs=told, omitted=omitted or UNSET)
-    )
+    all_listings, all_diffs = tuple(listings), tuple(diffs or ())
+
+    def render(budget: int) -> tuple[str, int]:
+        # Diffs are 2 levels deep and calls 4. Overestimate their size only if the report is too large anyway.
+        room = Room(budget, depth=4 if budget < limit else 2)
+        configurations = [RootModuleJson.of(listing, room) for listing in all_listings]
+        included = UNSET if diffs is None else room.taken("diffs", map(PackageDiffJson.of, all_diffs))
+        omitted = sum(room.omitted.values())
+        document = ModulesJson(
+            exit_code=exit_code, configurations=configurations, diffs=included, omitted=omitted or UNSET
+        )
+        return json_text(document), omitted
+
+    return fit_json(render, limit, on_omitted)

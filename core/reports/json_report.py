@@ -6,13 +6,13 @@ members may be added to it; none changes its meaning.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Final, Literal, Self
+from collections.abc import Callable, Sequence
+from typing import Literal, Self
 
 from msgspec import UNSET, Struct, UnsetType
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.bounds import Room, Shares
+from lockwarden.core.reports.bounds import MAX_JSON_SIZE, Room, Shares, fit_json
 from lockwarden.core.reports.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.evidence_lines import EvidenceJson
 from lockwarden.core.reports.headline import answer_of, answer_of_run, loudest_of, loudest_of_all
@@ -27,9 +27,6 @@ from lockwarden.core.review.drift import BothRegistries, Drift, DriftForm, Drift
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rereleases import Rerelease
 from lockwarden.core.review.review import Review
-
-MAX_SIZE: Final = 16_000_000
-"""Bytes before the text is indented, which makes it up to three times as large: less than 50 MB in the end."""
 
 
 class LockFileJson(Struct, frozen=True, kw_only=True):
@@ -169,16 +166,31 @@ class ReportJson(Struct, frozen=True, kw_only=True):
 
 
 def json_report(
-    result: RunResult, *, version: str = "", limit: int = MAX_SIZE, rereleases: Sequence[Rerelease] = ()
+    result: RunResult,
+    *,
+    version: str = "",
+    limit: int = MAX_JSON_SIZE,
+    rereleases: Sequence[Rerelease] = (),
+    on_omitted: Callable[[int], None] | None = None,
 ) -> str:
     """The whole report as one JSON object, indented, with a line feed at the end. It is plain ASCII.
 
-    Where it would be larger than some `limit` bytes, before they are indented, each provider has its share; what has no
-    room in it is left out and counted, the hashes that nothing speaks against first.
+    If it exceeds `limit` bytes, each provider gets an equal share, and hashes without findings are omitted first.
     """
-    shares = Shares(limit, sum(len(each.review.providers) for each in result.files if each.review is not None))
+    return fit_json(
+        lambda budget: _render(result, version, rereleases, budget, truncating=budget < limit), limit, on_omitted
+    )
+
+
+def _render(
+    result: RunResult, version: str, rereleases: Sequence[Rerelease], budget: int, *, truncating: bool
+) -> tuple[str, int]:
+    shares = Shares(
+        budget, sum(len(each.review.providers) for each in result.files if each.review is not None), equal=truncating
+    )
     files = [LockFileJson.of(each, shares) for each in result.files]
-    room = Room(shares.left)
+    # The remaining items are 2 to 5 levels deep. Overestimate their size only if the report is too large anyway.
+    room = Room(shares.left, depth=5 if truncating else 2)
     drift = room.taken("drift", map(DriftJson.of, result.drift))
     both = room.taken("both_registries", map(BothRegistriesJson.of, result.both_registries))
     modules = UNSET if result.modules is None else ModuleCheckJson.of(result.modules, room)
@@ -200,7 +212,7 @@ def json_report(
         rereleases=anew or UNSET,
         omitted=omitted or UNSET,
     )
-    return json_text(document)
+    return json_text(document), omitted
 
 
 def _providers(review: Review, shares: Shares) -> list[ProviderJson]:

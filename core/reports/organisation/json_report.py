@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal, Self
+from collections.abc import Callable
+from typing import Literal, Self
 
 from msgspec import UNSET, Struct, UnsetType
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.bounds import Room
+from lockwarden.core.reports.bounds import MAX_JSON_SIZE, Room, fit_json
 from lockwarden.core.reports.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.json_standards import ApprovalJson, StandardFileJson
 from lockwarden.core.reports.json_text import json_text
@@ -20,9 +21,6 @@ from lockwarden.core.reports.organisation.shared_findings import SharedFinding, 
 from lockwarden.core.reports.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.severity import Severity
-
-MAX_SIZE: Final = 16_000_000
-"""Bytes before the text is indented, which makes it up to three times as large: less than 50 MB in the end."""
 
 
 class RepositoryProblemJson(Struct, frozen=True, kw_only=True):
@@ -205,14 +203,23 @@ class OrganisationJson(Struct, frozen=True, kw_only=True):
     """How many things are left out because the report would be too large; absent when nothing is."""
 
 
-def json_organisation(tables: OrganisationTables, *, version: str = "", limit: int = MAX_SIZE) -> str:
+def json_organisation(
+    tables: OrganisationTables,
+    *,
+    version: str = "",
+    limit: int = MAX_JSON_SIZE,
+    on_omitted: Callable[[int], None] | None = None,
+) -> str:
     """The whole report as one JSON object, indented, with a line feed at the end. It is plain ASCII.
 
-    Where it would be larger than some `limit` bytes, before they are indented, what comes last in its list is left out
-    first, and counted.
+    If it exceeds `limit` bytes, the last items of its lists are omitted and counted.
     """
+    return fit_json(lambda budget: _render(tables, version, budget), limit, on_omitted)
+
+
+def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str, int]:
     result = tables.result
-    room = Room(limit)
+    room = Room(budget, depth=2)
     findings = room.taken("findings", map(SharedFindingJson.of, tables.findings))
     repositories = room.taken("repositories", map(RepositoryJson.of, tables.repositories))
     keys = room.taken("keys", map(KeyRelianceJson.of, result.reliance.keys))
@@ -233,4 +240,4 @@ def json_organisation(tables: OrganisationTables, *, version: str = "", limit: i
         tool=ToolJson(version=version),
         omitted=sum(room.omitted.values()) or UNSET,
     )
-    return json_text(document)
+    return json_text(document), sum(room.omitted.values())

@@ -12,6 +12,7 @@ from builders.run_results import locked, review_of, run_of
 from builders.schema import violations
 from msgspec.structs import replace
 
+from lockwarden.cli.report_files import warn_truncated
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.reports import junit, sarif, text_report
 from lockwarden.core.reports.bounds import Room, bounded_text
@@ -56,6 +57,22 @@ def test_a_json_report_leaves_out_first_what_nothing_speaks_against_and_says_how
     assert told == [row["hash"] for row in providers(whole)[str(ADDRESS)]["hashes"] if row["hash"] in told]
     assert [row["hash"] for row in other["hashes"]][:1] == [KNOWN[0].text]
     assert report["omitted"] >= crowd["omitted"]["hashes"]
+
+
+def test_json_report_is_complete_up_to_the_limit(capsys: pytest.CaptureFixture[str]) -> None:
+    complete = json_report(crowded())
+    assert json_report(crowded(), limit=len(complete), on_omitted=warn_truncated) == complete
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize("excess", [1, 20_000])
+def test_json_report_over_the_limit_is_truncated_with_a_warning(
+    excess: int, capsys: pytest.CaptureFixture[str]
+) -> None:
+    limit = len(json_report(crowded())) - excess
+    text = json_report(crowded(), limit=limit, on_omitted=warn_truncated)
+    assert limit / 2 < len(text) <= limit
+    assert f" {json.loads(text)['omitted']} " in capsys.readouterr().err
 
 
 def test_what_has_no_room_is_counted_by_its_name() -> None:
