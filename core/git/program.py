@@ -1,9 +1,11 @@
 """The git program, and the environment and settings under which it starts nothing and asks nobody.
 
 Only the operator's own files may say how git behaves here: their configuration and the system's are read, for
-`safe.directory` and their name. Of the environment nothing else that git knows is handed on. That matters inside a
-hook: git starts hooks with GIT_DIR, GIT_INDEX_FILE and more, which would bend every question to another repository or
-a half-made index. Without them the repository is found from the path alone, as on the command line.
+`safe.directory` and their name. `safe.directory` is also read from GIT_CONFIG_COUNT. Git's other environment variables
+are dropped.
+
+That matters inside a hook, which Git starts with GIT_DIR, GIT_INDEX_FILE and more. They could redirect commands to
+another repository or a temporary index. Without them the repository is found from the path alone.
 """
 
 from __future__ import annotations
@@ -151,4 +153,21 @@ def find_git(environ: Mapping[str, str]) -> Path:
 def safe_environment(environ: Mapping[str, str], *, extra: tuple[str, ...] = ()) -> dict[str, str]:
     """All that git gets to know of `environ`; `extra` names further variables to hand on."""
     kept = {name: environ[name] for name in (*_KEPT, *extra) if name in environ}
-    return {**kept, **_FIXED, "PATH": os.pathsep.join(search_path(environ))}
+    return {**kept, **_extract_safe_directories(environ), **_FIXED, "PATH": os.pathsep.join(search_path(environ))}
+
+
+def _extract_safe_directories(environ: Mapping[str, str]) -> dict[str, str]:
+    """Return the GIT_CONFIG_COUNT variables reduced to their `safe.directory` entries, in the same order."""
+    try:
+        count = min(int(environ.get("GIT_CONFIG_COUNT", "0")), len(environ))
+    except ValueError:
+        return {}
+    directories = [
+        environ.get(f"GIT_CONFIG_VALUE_{index}", "")
+        for index in range(count)
+        if environ.get(f"GIT_CONFIG_KEY_{index}", "").lower() == "safe.directory"
+    ]
+    variables = {"GIT_CONFIG_COUNT": str(len(directories))} if directories else {}
+    for index, directory in enumerate(directories):
+        variables |= {f"GIT_CONFIG_KEY_{index}": "safe.directory", f"GIT_CONFIG_VALUE_{index}": directory}
+    return variables

@@ -183,6 +183,21 @@ def test_a_repository_of_another_user_is_refused_until_the_operator_allows_it(ho
     assert work.data_at("HEAD") == lock_text()
 
 
+def test_only_safe_directory_is_taken_from_git_config_count(work: Work) -> None:
+    entries = [
+        ("core.pager", "cat"),
+        ("Safe.Directory", "/a"),
+        ("safe.directory", ""),
+        ("safe.directory", "/uncounted"),
+    ]
+    environ = {**work.environ, "GIT_CONFIG_COUNT": "3"}
+    for index, (key, value) in enumerate(entries):
+        environ |= {f"GIT_CONFIG_KEY_{index}": key, f"GIT_CONFIG_VALUE_{index}": value}
+    settings = Git.at(work.folder, environ).tell("config", "--list", doing="list settings").splitlines()
+    relevant = [line for line in settings if line.startswith((b"safe.directory", b"core.pager"))]
+    assert relevant == [b"safe.directory=/a", b"safe.directory="]
+
+
 def test_what_a_surrounding_git_left_in_the_environment_changes_nothing(home: Home, work: Work) -> None:
     work.write(LOCK, lock_text())
     work.commit("Ours")
