@@ -1,5 +1,5 @@
-# The names of files come last and are whatever a commit calls them. What a user gives as args replaces these here, and has
-# to end with -- as well; otherwise the hook refuses to run.
+# pre-commit appends file names to args. If a user's args do not end with --, the hook rejects any argument that looks
+# like an option and is also a path in the repository.
 - id: lockwarden
   name: lockwarden check
   description: Audit the dependency lock file of OpenTofu and Terraform, and what the commit changes in it.

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+
 import click
 
 from lockwarden.cli.option_declarations import (
@@ -17,19 +19,23 @@ from lockwarden.cli.option_declarations import (
 
 
 class _Check(click.Command):
-    """The command with `--names-follow`: whoever says it puts names of files behind words that people wrote.
+    """Handles `--names-follow`, which marks a run as a pre-commit hook.
 
-    pre-commit does: what a hook's user says and the names in a commit come as one list, and in a change a folder may be
-    called `--source=mirror`. So the user's words have to end with `--`, which is never left out in silence.
+    pre-commit passes the user's `args` and the commit's file names as one list, and a commit can add a directory named
+    `--source=mirror`. An argument before `--` that could be either is therefore rejected.
     """
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        if NAMES_FOLLOW in args and "--" not in args:
-            raise click.UsageError(
-                "names of files follow, and nothing says where they begin; let the arguments end with “--”, as in"
-                " args: [--offline, --]",
-                ctx,
-            )
+        options = args[: args.index("--")] if "--" in args else args
+        ctx.meta[NAMES_FOLLOW] = NAMES_FOLLOW in options
+        if NAMES_FOLLOW in options and ("--" not in args or os.path.lexists("--")):
+            for argument in options:
+                if argument.startswith("-") and os.path.lexists(argument):
+                    raise click.UsageError(
+                        f'"{argument}" looks like an option but is also a path in the repository.'
+                        ' End the hook arguments with "--", for example args: [--offline, --]',
+                        ctx,
+                    )
         return super().parse_args(ctx, args)
 
 
@@ -73,6 +79,10 @@ def check(
     from lockwarden.cli.check import check
     from lockwarden.core.engine.options import given_options
 
+    if click.get_current_context().meta[NAMES_FOLLOW] and given["base"] == "HEAD":
+        from lockwarden.cli.hook_base import select_hook_base
+
+        given["base"] = select_hook_base(paths)
     return check(
         paths,
         given_options(given),

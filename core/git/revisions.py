@@ -139,6 +139,12 @@ def current_branch(git: Git) -> str | None:
     return os.fsdecode(answer.printed).removesuffix("\n") if answer.exit_code == 0 else None
 
 
+def is_head_unborn(git: Git) -> bool:
+    """Return whether the current branch has no commits yet. A corrupt HEAD is not unborn. Raises GitError."""
+    result = git.ask("rev-parse", "--quiet", "--verify", "HEAD", doing="resolve HEAD")
+    return result.exit_code == 1 and current_branch(git) is not None
+
+
 def _listed(
     git: Git, arguments: Sequence[str], *, doing: str, name: str | None, patterns: bool = False
 ) -> list[Revision]:

@@ -254,10 +254,33 @@ def test_a_folder_that_is_called_like_an_option_is_none_to_the_hook(
     assert (change.folder / "victim" / LOCK).read_text() == "# theirs\n"
 
 
-def test_a_hook_whose_arguments_do_not_end_refuses_to_run(change: PullRequest) -> None:
+def test_hook_args_need_no_closing_separator(change: PullRequest) -> None:
+    assert as_pre_commit(change, [f"infra/{LOCK}"], args=["--offline"]).code == 3
+    assert as_pre_commit(change, [f"infra/{LOCK}"], args=["--platform", "all"]).code == 0
+
+
+@pytest.mark.parametrize("id_", ["lockwarden", MODULES])
+def test_hook_checks_the_first_commit(change: PullRequest, id_: str) -> None:
+    change.git("update-ref", "-d", "HEAD")
+    done = as_pre_commit(change, [f"infra/{LOCK}"], id_=id_)
+    assert done.code == 0, done.out + done.err
+    path = change.folder / "infra" / LOCK
+    path.write_text(planted(path.read_text()))
+    assert as_pre_commit(change, [f"infra/{LOCK}"], id_=id_).code == 1
+
+
+@pytest.mark.parametrize("ref", ["garbage", "1" * 40])
+def test_hook_does_not_treat_a_corrupt_branch_as_a_first_commit(change: PullRequest, ref: str) -> None:
+    change.write({".git/refs/heads/main": f"{ref}\n"})
+    assert as_pre_commit(change, [f"infra/{LOCK}"]).code == 2
+
+
+def test_hook_rejects_an_option_that_is_also_a_path(change: PullRequest) -> None:
+    ambiguous = f"--report=text:infra/{LOCK}"
+    change.write({ambiguous: ""})
     python, *words = shlex.split(hook("entry"))
-    command: list[str | Path] = [PROGRAM.with_name(python), *words, "--offline", f"infra/{LOCK}"]
+    command: list[str | Path] = [PROGRAM.with_name(python), *words, "--offline", ambiguous, f"infra/{LOCK}"]
     environment = dict(change.lockwarden.environment)
     done = subprocess.run(command, cwd=change.folder, env=environment, capture_output=True, text=True, timeout=120)
     assert done.returncode == 2
-    assert "let the arguments end with “--”" in done.stderr
+    assert ambiguous in done.stderr
