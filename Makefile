@@ -30,6 +30,7 @@ $(VENV)/.installed: requirements/dev.txt pyproject.toml
 	sh scripts/venv.sh "$(PYTHON)" $(VENV) requirements/dev.txt
 	mkdir -p build/sources/lockwarden # for editors, which do not know how an installation lays the folders out
 	for folder in cli core demo tui; do ln -sfn ../../../$$folder build/sources/lockwarden/$$folder; done
+	ln -sfn ../../../program/api build/sources/lockwarden/api
 	touch $@
 
 # The demo needs only the runtime dependencies. An existing development environment already has them.
@@ -79,7 +80,7 @@ $(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell git ls-files cli core demo 
 	touch $@
 
 types: $(WHEEL_VENV)/.installed
-	$(WHEEL_BIN)/python -I -m mypy $(addprefix -p lockwarden.,cli core demo tui)
+	$(WHEEL_BIN)/python -I -m mypy $(addprefix -p lockwarden.,api cli core demo tui)
 
 contracts: $(WHEEL_VENV)/.installed
 	$(WHEEL_BIN)/python $(BIN)/lint-imports

@@ -54,6 +54,7 @@ nav:
       - Configuration, proxies, cache: configuration.md
       - Policy and approvals: policy.md
       - Themes, colours, settings: settings.md
+      - Python API: api.md
       - Problem codes: problem-codes.md
       - Whole registries: registries.md
       - Supported systems: supported.md

@@ -1,0 +1,199 @@
+"""Read, verify and update dependency lock files from Python. See docs/api.md.
+
+The functions block and print nothing. From asynchronous code, call them with `asyncio.to_thread`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import tempfile
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+
+from msgspec import Struct
+
+from lockwarden.api.results import (
+    AddedHash,
+    CheckedHash,
+    CheckResult,
+    Finding,
+    LockResult,
+    MissingPlatform,
+    PackageHashes,
+    convert_lock_result,
+    convert_result,
+)
+from lockwarden.core.archives.inspection import inspect_open_archive
+from lockwarden.core.engine import locking
+from lockwarden.core.engine.check import run_check
+from lockwarden.core.engine.client_lock_files import read_for_client
+from lockwarden.core.engine.lock_files import load_all
+from lockwarden.core.engine.options import AuditOptions, GivenOptions, read_options
+from lockwarden.core.engine.process_runtime import finder_for, guarded_runtime, prepare_cache
+from lockwarden.core.engine.runtime import Runtime
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.store.package_files import OpenFile
+from lockwarden.core.store.unpacked_folders import inspect_folder
+from lockwarden.core.values.archive_faults import ArchiveFault
+from lockwarden.core.values.clients import Client
+from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenError, ToolError
+from lockwarden.core.values.hashes import zh_of_digest
+from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.severity import Severity
+
+__all__ = [
+    "AddedHash",
+    "ArchiveError",
+    "CheckResult",
+    "CheckedHash",
+    "Client",
+    "Finding",
+    "InputError",
+    "LockFile",
+    "LockResult",
+    "LockwardenError",
+    "MissingPlatform",
+    "Options",
+    "PackageHashes",
+    "Severity",
+    "ToolError",
+    "Verdict",
+    "add_hashes",
+    "check",
+    "hash_package",
+    "read_lock_file",
+]
+
+_StrPath = str | os.PathLike[str]
+_SECOND_READER = SecondReader()  # shared, because its parser is slow to build
+
+
+class Options(Struct, frozen=True, kw_only=True):
+    """Options for `check` and `add_hashes`. Values and defaults are those of the command-line flags."""
+
+    sources: Sequence[str] = ()
+    platforms: Sequence[str] = ()
+    policy: _StrPath | None = None
+    client: Client | str | None = None
+    recursive: bool = False
+    offline: bool = False
+    cache: bool = True
+    fresh: bool = False
+    jobs: int | None = None
+    timeout: int | None = None
+    insecure_http: Sequence[str] = ()
+    token_hosts: Sequence[str] = ()
+    attestations: Sequence[_StrPath] = ()
+
+
+_DEFAULTS = Options()
+
+
+def read_lock_file(path: _StrPath = ".", *, client: Client | str | None = None) -> LockFile:
+    """Parse a lock file, or the one in a directory, without verifying its hashes.
+
+    Raises InputError if the file is missing or invalid.
+    """
+    return read_for_client(Path(path), _SECOND_READER, client=_parse_client(client))
+
+
+def hash_package(path: _StrPath) -> PackageHashes:
+    """Hash a provider's zip archive or unpacked directory. Raises ArchiveError if it cannot be read."""
+    package = Path(path)
+    try:
+        if package.is_dir():
+            return PackageHashes(h1=inspect_folder(package).h1, zh=None)
+        with OpenFile(package, follow=True) as file:
+            if not file.regular:
+                raise ArchiveError(f"{package} is not a regular file or a directory", code=ArchiveFault.NOT_A_FILE)
+            # Both hashes come from one private copy, in case the file changes while it is read.
+            snapshot = file.copied(Path(tempfile.gettempdir()), None, lambda: False)
+        with snapshot:
+            archive = inspect_open_archive(snapshot.file)
+    except (OSError, ValueError) as error:
+        raise ArchiveError(f"Cannot read the package: {error}", code=ArchiveFault.UNREADABLE) from error
+    return PackageHashes(h1=archive.h1_directory, zh=zh_of_digest(snapshot.digest), anomalies=archive.oddities)
+
+
+def check(
+    paths: _StrPath | Iterable[_StrPath] = ".",
+    options: Options = _DEFAULTS,
+    *,
+    base: str | None = None,
+    modules: bool = False,
+) -> CheckResult:
+    """Verify lock files, like `lockwarden check`.
+
+    Unreadable lock files and unreachable sources are reported in the result. Raises InputError for unusable options,
+    configuration, policy, approvals or base, and ToolError if git or gpg is needed but missing.
+    """
+    names = _to_strings(paths)
+    parsed, runtime, notices = _prepare(names, options, base)
+    return convert_result(run_check(names, parsed, runtime, recursive=options.recursive, with_modules=modules), notices)
+
+
+def add_hashes(
+    paths: _StrPath | Iterable[_StrPath] = ".",
+    options: Options = _DEFAULTS,
+    *,
+    dry_run: bool = False,
+    accept_unmatched_mirror: bool = False,
+) -> LockResult:
+    """Add hashes to existing lock files, like `lockwarden lock`. Never remove a hash.
+
+    A file that cannot be written is reported in the result and does not stop the others. Raises as `check` does.
+    """
+    names = _to_strings(paths)
+    parsed, runtime, notices = _prepare(names, options)
+    loaded = load_all(names, finder_for(parsed, runtime), recursive=options.recursive, client=parsed.client)
+    update = asyncio.run(
+        locking.add_hashes(
+            loaded.files, parsed, runtime, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
+        )
+    )
+    return convert_lock_result(update, (*notices, *(skipped.message for skipped in loaded.left_out)))
+
+
+def _prepare(
+    paths: tuple[str, ...], options: Options, base: str | None = None
+) -> tuple[AuditOptions, Runtime, tuple[str, ...]]:
+    """Return the parsed options, the runtime, and the notices that the CLI would print on stderr."""
+    if not paths:
+        raise InputError("The list of paths is empty", hint='Pass "." for the current directory.')
+    flags = GivenOptions(
+        source=_to_strings(options.sources),
+        platform=_to_strings(options.platforms),
+        policy=None if options.policy is None else os.fspath(options.policy),
+        client=_parse_client(options.client),
+        offline=options.offline,
+        no_cache=not options.cache,
+        fresh=options.fresh,
+        jobs=options.jobs,
+        timeout=options.timeout,
+        insecure_http=_to_strings(options.insecure_http),
+        token_host=_to_strings(options.token_hosts),
+        attestations=_to_strings(options.attestations),
+        base=base,
+    )
+    parsed = read_options(flags, directory=Path.cwd(), current=current_platform())
+    runtime = guarded_runtime(parsed, paths, recursive=options.recursive)
+    diagnostics = [] if runtime.configured is None else list(runtime.configured.config.diagnostics)
+    runtime = prepare_cache(runtime, parsed, diagnostics.append)
+    warnings = (str(diagnostic) for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
+    return parsed, runtime, (*runtime.notes, *warnings)
+
+
+def _to_strings(values: _StrPath | Iterable[_StrPath]) -> tuple[str, ...]:
+    if isinstance(values, str | os.PathLike):
+        return (os.fspath(values),)
+    return tuple(os.fspath(value) for value in values)
+
+
+def _parse_client(name: str | None) -> Client | None:
+    try:
+        return None if name is None else Client(name)
+    except ValueError as error:
+        raise InputError(f"Unknown client {name!r}", hint=f"Use {' or '.join(Client)}.") from error

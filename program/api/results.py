@@ -1,0 +1,159 @@
+"""The result types of the public API, and their conversion from the internal model."""
+
+from __future__ import annotations
+
+from msgspec import Struct
+from msgspec.structs import asdict, replace
+
+from lockwarden.core.archives.oddities import Oddity
+from lockwarden.core.engine import locking
+from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.reports.findings import LocatedFinding, findings_of_run
+from lockwarden.core.reports.located_module_findings import LocatedModuleFinding, findings_of_modules
+from lockwarden.core.reports.result import RunResult
+from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.versions import Version
+
+
+class PackageHashes(Struct, frozen=True, kw_only=True):
+    """The hashes of a package. They do not prove who published it."""
+
+    h1: Hash | None
+    """The hash of the unpacked files. None if the archive is ambiguous or cannot be unpacked."""
+    zh: Hash | None
+    """The hash of the zip archive. None for a directory."""
+    anomalies: tuple[Oddity, ...] = ()
+
+
+class Finding(Struct, frozen=True, kw_only=True):
+    """An error, warning or note about a file. Match on `code`, because the wording can change."""
+
+    code: ProblemCode
+    severity: Severity
+    path: str
+    line: int | None
+    provider: ProviderAddress | None
+    message: str
+    details: tuple[str, ...]
+
+
+class CheckedHash(Struct, frozen=True, kw_only=True):
+    """A locked hash and its verdict."""
+
+    path: str
+    provider: ProviderAddress
+    version: Version
+    hash: Hash
+    verdict: Verdict
+
+
+class CheckResult(Struct, frozen=True, kw_only=True):
+    """The outcome of a check. It is truthy only if the check passed."""
+
+    exit_code: int
+    """0 passed, 1 findings, 2 unusable file, 3 verification incomplete."""
+    paths: tuple[str, ...]
+    sources: tuple[SourceRef, ...]
+    hashes: tuple[CheckedHash, ...]
+    findings: tuple[Finding, ...]
+    notices: tuple[str, ...]
+    """Messages about the run itself, such as ignored configuration or skipped files."""
+
+    @property
+    def passed(self) -> bool:
+        """Whether the command would exit with 0. An incomplete check does not pass."""
+        return self.exit_code == 0
+
+    def __bool__(self) -> bool:
+        return self.passed
+
+
+class AddedHash(Struct, frozen=True, kw_only=True):
+    """A hash that was added to a lock file, or that a dry run would add."""
+
+    path: str
+    provider: ProviderAddress
+    hash: Hash
+
+
+class MissingPlatform(Struct, frozen=True, kw_only=True):
+    """A requested platform that could not be locked."""
+
+    path: str
+    provider: ProviderAddress
+    platform: Platform
+    reason: str
+
+
+class LockResult(CheckResult, frozen=True, kw_only=True):
+    """The outcome of `add_hashes`. The inherited fields describe the files after the update."""
+
+    added: tuple[AddedHash, ...]
+    missing: tuple[MissingPlatform, ...]
+
+
+def convert_lock_result(update: locking.LockResult, notices: tuple[str, ...]) -> LockResult:
+    """Build the public result of an update."""
+    checked = replace(convert_result(update.run, notices), exit_code=int(update.exit_code))
+    added = tuple(
+        AddedHash(path=file.result.path, provider=provider, hash=hash_)
+        for file in update.files
+        for provider, hashes in file.added.items()
+        for hash_ in sorted(hashes)
+    )
+    missing = tuple(
+        MissingPlatform(path=file.result.path, provider=gap.address, platform=gap.platform, reason=gap.why)
+        for file in update.files
+        for gap in file.missing
+    )
+    return LockResult(**asdict(checked), added=added, missing=missing)
+
+
+def convert_result(run: RunResult, notices: tuple[str, ...]) -> CheckResult:
+    """Build the public result of a run."""
+    findings = [
+        _convert_finding(located, None if located.provider is None else located.provider.address)
+        for located in findings_of_run(run)
+    ]
+    if run.modules is not None:
+        findings.extend(_convert_finding(located, None) for located in findings_of_modules(run.modules))
+    hashes = tuple(
+        CheckedHash(
+            path=file.path,
+            provider=provider.address,
+            version=provider.entry.version,
+            hash=row.hash,
+            verdict=row.verdict,
+        )
+        for file in run.files
+        if file.review is not None
+        for provider in file.review.providers
+        for row in provider.rows
+        if row.locked
+    )
+    return CheckResult(
+        exit_code=int(run.exit_code),
+        paths=tuple(file.path for file in run.files),
+        sources=run.sources,
+        hashes=hashes,
+        findings=tuple(findings),
+        notices=(*notices, *(skipped.message for skipped in run.left_out)),
+    )
+
+
+def _convert_finding(located: LocatedFinding | LocatedModuleFinding, provider: ProviderAddress | None) -> Finding:
+    finding = located.finding
+    return Finding(
+        code=finding.code,
+        severity=finding.severity,
+        path=located.path,
+        line=finding.line,
+        provider=provider,
+        message=finding.message,
+        details=finding.lines,
+    )
