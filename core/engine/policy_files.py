@@ -168,6 +168,15 @@ def policy_of(data: bytes, *, path: str, folder: Path, files: NamedFile, known: 
 
     The folders of its mirrors are spelt as those of sources are, so that both name the same mirror.
     """
+    from lockwarden.core.engine.policy_keys import read_gpg_key
     from lockwarden.core.policy.read import read_policy  # most folders have no policy
 
-    return read_policy(data, path=path, folder=folder, known=known, named_file=files, folder_of=absolute_folder)
+    return read_policy(
+        data,
+        path=path,
+        folder=folder,
+        known=known,
+        named_file=files,
+        folder_of=absolute_folder,
+        read_gpg_key=read_gpg_key,
+    )

@@ -81,6 +81,8 @@ class SignedBy(Struct, frozen=True, kw_only=True):
     scheme: ClassVar = SignatureScheme.GPG
     refused: str = ""
     """Why this does not count, beyond the signature's own state."""
+    signed_after_expiry: bool = False
+    """See `KeyJudgement.signed_after_expiry`."""
 
     @property
     def key_id(self) -> str:
@@ -89,13 +91,13 @@ class SignedBy(Struct, frozen=True, kw_only=True):
 
     @property
     def vouches(self) -> bool:
-        """A right signature, made while the key was valid, by a key that the settings do not refuse."""
+        """Whether the signature is accepted. Expiry alone rejects it only if the settings or the policy say so."""
         if self.refused:
             return False
         if self.state is SignatureState.GOOD:
             return True
         expired = self.state in {SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE}
-        return expired and self.valid_when_signed
+        return expired and (self.valid_when_signed or self.signed_after_expiry)
 
 
 class ReportedByRegistry(Struct, frozen=True, kw_only=True):

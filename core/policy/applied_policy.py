@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ListedByMirror, Observation, ReportedByTrustedMirror, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Problem, SourceAnswer
+from lockwarden.core.policy.key_expiry import apply_key_expiry
 from lockwarden.core.policy.model import Policy, Rule, TrustedKey
 from lockwarden.core.policy.pins import Pins, documents_read, pinned, signers_by_document
 from lockwarden.core.policy.signature_problems import signature_problems
@@ -55,7 +56,7 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
 
     `now` is the time at which the windows of keys are judged where a signature proves none.
     """
-    given, (audit, told) = audit, _under_other_rules(policy, audit, now)
+    given, (audit, told) = audit, _under_other_rules(policy, apply_key_expiry(policy, audit, now), now)
     keys = policy.keys_for(audit.address)
     if not keys and not policy.mirrors_for(audit.address):
         return AppliedPolicy(before_policy=given, audit=audit, problems=told)

@@ -16,6 +16,7 @@ from lockwarden.core.values.signature_schemes import SignatureScheme
 
 if TYPE_CHECKING:
     from lockwarden.core.values.provider_patterns import ProviderPattern
+    from lockwarden.core.values.signing_keys import KeyValidity
 
 POLICY_FILE_NAME: Final = ".lockwarden.hcl"
 MAX_BYTES: Final = 1024 * 1024
@@ -43,6 +44,8 @@ class TrustedKey(Struct, frozen=True, kw_only=True):
     owner: str
     """A name for people; it decides nothing."""
     providers: tuple[ProviderPattern, ...]
+    validity: tuple[KeyValidity, ...] = ()
+    """From the copy of the key in `public_key`. Empty if the block has none."""
 
 
 class OtherKey(Struct, frozen=True, kw_only=True):
@@ -116,6 +119,8 @@ class PolicyRequirement(Struct, frozen=True, kw_only=True):
     """Hosts, in comparison form, that providers may come from; None for all."""
     namespaces: frozenset[str] | None = None
     """Namespaces, in normal form, that providers may have; None for all."""
+    unexpired_keys: bool = False
+    """Reject GPG signatures that have expired or whose key has expired."""
 
 
 class Policy(Struct, frozen=True, kw_only=True):

@@ -34,6 +34,7 @@ from lockwarden.core.values.hashes import PREFERRED_SCHEMES
 from lockwarden.core.values.mirror_locations import FolderOf, folder_as_written, mirror_location
 from lockwarden.core.values.platforms import read_platform
 from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.values.signing_keys import KeyValidity
 
 SIGNING_KEY: Final = "signing_key"
 SIGNING_IDENTITY: Final = "signing_identity"
@@ -50,11 +51,14 @@ _KINDS: Final[Mapping[str, BlockKind]] = {
     ),
     MIRROR: BlockKind(label="where the mirror is", settings=("trusted", "providers")),
     REQUIRE: BlockKind(
-        label="", settings=("providers", "signed", "signatures", "platforms", "schemes", "hosts", "namespaces")
+        label="",
+        settings=("providers", "signed", "unexpired_keys", "signatures", "platforms", "schemes", "hosts", "namespaces"),
     ),
     APPROVALS: BlockKind(label="", settings=SETTINGS),
 }
 _T = TypeVar("_T")
+GpgKeyReader = Callable[[bytes], tuple[KeyValidity, ...]]
+"""Verifies a GPG public key file. Raises InputError if the file is not usable."""
 
 
 def read_policy(
@@ -65,6 +69,7 @@ def read_policy(
     known: Iterable[str] = (),
     named_file: NamedFile | None = None,
     folder_of: FolderOf = folder_as_written,
+    read_gpg_key: GpgKeyReader | None = None,
 ) -> Policy:
     """Read a policy from its bytes; `path` names it in its rules and in messages.
 
@@ -80,6 +85,7 @@ def read_policy(
         mirror=partial(mirror_location, directory=folder, folder_of=folder_of),
         known=frozenset(known),
         files=named_file,
+        read_gpg_key=read_gpg_key,
         diagnostics=diagnostics,
     )
     try:
@@ -116,11 +122,14 @@ class _Reader:
         mirror: Callable[[str], str],
         known: frozenset[str],
         files: NamedFile | None,
+        read_gpg_key: GpgKeyReader | None,
         diagnostics: BlockDiagnostics,
     ) -> None:
         self._path = path
         self._mirror = mirror
         self._known = known
+        self._files = files
+        self._read_gpg_key = read_gpg_key
         self._diagnostics = diagnostics
         self.keys: list[TrustedKey] = []
         self.others = OtherSigners(path=path, files=files, diagnostics=diagnostics)
@@ -150,13 +159,13 @@ class _Reader:
         label = PlacedText(block.label, block.line)
         fingerprints = self._each((label,), lambda text: read_fingerprint(text, known=self._known))
         owner = owner_of(block)
-        for name in ("public_key", "not_after"):
-            if block.text(name) is not None:
-                self._diagnostics.add(
-                    block.line_of(name),
-                    f"a GPG key has no {name}: the registry gives out the key, which says itself how long it holds",
-                    hint="remove the setting, or name the scheme of the key, such as scheme = “cosign-key”",
-                )
+        public_key = block.text("public_key")
+        if block.text("not_after") is not None:
+            self._diagnostics.add(
+                block.line_of("not_after"),
+                "a GPG key has no not_after, because the key declares its own expiry",
+                hint='Remove the setting, or name the scheme of the key, such as `scheme = "cosign-key"`.',
+            )
         if self._clean(before):
             self.keys.append(
                 TrustedKey(
@@ -164,8 +173,26 @@ class _Reader:
                     fingerprint=fingerprints[0],
                     owner=owner,
                     providers=providers,
+                    validity=self._read_validity(public_key, fingerprints[0]),
                 )
             )
+
+    def _read_validity(self, public_key: PlacedText | None, fingerprint: str) -> tuple[KeyValidity, ...]:
+        if public_key is None or self._files is None or self._read_gpg_key is None:
+            return ()
+        try:
+            parts = self._read_gpg_key(self._files(public_key.value))
+        except InputError as error:
+            self._diagnostics.add(public_key.line, error.message, hint=error.hint)
+            return ()
+        validity = tuple(part for part in parts if part.primary == fingerprint)
+        if not validity:
+            self._diagnostics.add(
+                public_key.line,
+                f"{shown_name(public_key.value)} does not contain the key {fingerprint}",
+                hint=f"Create the file with `gpg --armor --export {fingerprint}`.",
+            )
+        return validity
 
     def _take_mirror(self, block: BlockReader, providers: tuple[ProviderPattern, ...], before: int) -> None:
         label = PlacedText(block.label, block.line)
@@ -186,6 +213,7 @@ class _Reader:
             rule=Rule(self._path, block.line),
             providers=providers,
             signed=block.truth("signed") or False,
+            unexpired_keys=block.truth("unexpired_keys") or False,
             platforms=frozenset(self._each(block.texts("platforms"), read_platform)),
             schemes=frozenset(self._each(block.texts("schemes"), _scheme)),
             signatures=frozenset(self._each(block.texts("signatures"), required_scheme)),
@@ -194,7 +222,7 @@ class _Reader:
         )
         asks = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
         limits = requirement.hosts is not None or requirement.namespaces is not None
-        if self._clean(before) and not (asks or limits):
+        if self._clean(before) and not (asks or limits or requirement.unexpired_keys):
             self._diagnostics.add(
                 block.line,
                 "this block requires nothing of its providers",

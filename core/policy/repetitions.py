@@ -54,7 +54,7 @@ def _of_mirrors(mirrors: Iterable[TrustedMirror]) -> Iterator[tuple[Hashable, in
 def _of_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tuple[Hashable, int]]:
     for each in requirements:
         asked = (each.signed, each.platforms, each.schemes, each.signatures, each.hosts, each.namespaces)
-        yield ("require", frozenset(each.providers), *asked), each.rule.line
+        yield ("require", frozenset(each.providers), each.unexpired_keys, *asked), each.rule.line
 
 
 def _complain_of_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: BlockDiagnostics) -> None:

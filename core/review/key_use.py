@@ -12,6 +12,7 @@ from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Ou
 from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.signing_keys import ConclusionKind, KeyJudgement, KeySeen, SignatureState
 from lockwarden.core.values.versions import Version
 
@@ -70,18 +71,18 @@ def code_of_signatures(audits: Iterable[Audit]) -> ExitCode:
 
 
 def key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
-    """Every key that was offered, by fingerprint; the first sight of a key gives its facts."""
-    keys: dict[str, KeySeen] = {}
+    """Every key that was offered, in its most current copy, sorted by fingerprint."""
+    copies: list[KeySeen] = []
     signings: dict[str, list[SignedByKey]] = {}
     for audit in audits:
         for answer in audit.source_answers:
-            for key in answer.keys:
-                keys.setdefault(key.fingerprint, key)
+            copies += answer.keys
             for signature in answer.signatures:
                 for fingerprint, signing in _signings(audit, answer, signature):
                     known = signings.setdefault(fingerprint, [])
                     if signing not in known:
                         known.append(signing)
+    keys = {key.fingerprint: key for key in select_current_copies(copies)}
     return tuple(
         KeyUse(key=keys[fingerprint], signings=tuple(signings.get(fingerprint, ()))) for fingerprint in sorted(keys)
     )

@@ -91,7 +91,7 @@ def _judged(
 
         rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
         required = entry_problems(entry, evidence, requirements, approved=find_approval)
-        told = (problem for answer in audit.source_answers for problem in answer.problems)
+        told = (problem for answer in applied_policy.audit.source_answers for problem in answer.problems)
         problems = (
             *applied_policy.problems,
             *_other_versions(entry, foreign),

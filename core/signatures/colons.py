@@ -35,6 +35,8 @@ class KeyFacts(Struct, frozen=True, kw_only=True):
     revoked: bool
     may_sign: bool
     """Its self-signature lets it sign documents; nothing is said of whether it has expired."""
+    self_signed_at: datetime | None = None
+    """The time of the newest self-signature that gpg verified."""
 
     def valid_at(self, moment: datetime) -> bool:
         """Whether the key existed and had not expired at that time. Revocation is another question."""
@@ -108,6 +110,9 @@ def _add(draft: _Draft, kind: bytes, fields: list[bytes]) -> None:
             draft.valid_user_ids += not fields[1].startswith(b"r")
         case b"uat":
             draft.user_attributes += 1
+        case b"sig" if fields[1] == b"!":
+            times = (draft.keys[-1].self_signed_at, read_time(fields[5].decode("ascii", "replace")))
+            draft.keys[-1] = replace(draft.keys[-1], self_signed_at=max(filter(None, times), default=None))
         case b"sig" | b"rev" if fields[1] == b"-":
             draft.wrong_signature |= not fields[_CLASS_FIELD].startswith(_DIRECT)
         case _:

@@ -85,6 +85,7 @@ def judge(
     primary, key = candidate.certificate.primary, candidate.key
     found = candidate.certificate
     others = (one for one in block.certificates if one is not found)
+    expiry = candidate.signature.expires
     return KeyJudgement(
         position=position,
         state=state,
@@ -98,7 +99,16 @@ def judge(
         and primary.valid_at(signed_at)
         and key.valid_at(signed_at),
         detail=detail,
+        signed_after_expiry=state is SignatureState.EXPIRED_KEY and _is_signed_after_expiry(candidate, signed_at, now),
+        signature_expiry=f"the signature expired on {expiry:%Y-%m-%d}" if expiry and expiry <= now else "",
     )
+
+
+def _is_signed_after_expiry(candidate: DecidingSignature, signed_at: datetime | None, now: datetime) -> bool:
+    keys = (candidate.certificate.primary, candidate.key)
+    if signed_at is None or signed_at > now or any(key.created and key.created > now for key in keys):
+        return False
+    return any(key.expires and key.expires <= signed_at for key in keys)
 
 
 class _ValidSignature(Struct, frozen=True, kw_only=True):

@@ -8,7 +8,7 @@ from datetime import datetime
 from lockwarden.core.signatures.blocks import KeyBlock
 from lockwarden.core.signatures.colons import Certificate
 from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.values.signing_keys import KeySeen, KeyState
+from lockwarden.core.values.signing_keys import KeySeen, KeyState, KeyValidity
 
 
 def key_seen(certificate: Certificate, block: KeyBlock, *, now: datetime, limits: SignatureLimits) -> KeySeen:
@@ -26,7 +26,20 @@ def key_seen(certificate: Certificate, block: KeyBlock, *, now: datetime, limits
         signing_subkeys=tuple(key.fingerprint for key in certificate.subkeys if block.may_sign(key)),
         armor=block.armor,
         notes=(*notes, *_left_out(certificate, block)),
+        validity=tuple(_read_validity(certificate)),
     )
+
+
+def _read_validity(certificate: Certificate) -> Iterator[KeyValidity]:
+    for key in (certificate.primary, *certificate.subkeys):
+        if self_signed_at := key.self_signed_at or key.created:
+            yield KeyValidity(
+                primary=certificate.primary.fingerprint,
+                fingerprint=key.fingerprint,
+                self_signed_at=self_signed_at,
+                expires=key.expires,
+                revoked=key.revoked,
+            )
 
 
 def _key_state(certificate: Certificate, now: datetime) -> KeyState:

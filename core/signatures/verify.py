@@ -21,6 +21,7 @@ from lockwarden.core.system.allowance import Allowance, current_allowance
 from lockwarden.core.system.blocking import in_thread
 from lockwarden.core.system.programs import find_program
 from lockwarden.core.values.errors import NoAnswerError, ToolError
+from lockwarden.core.values.key_copies import merge_key_copies
 from lockwarden.core.values.signing_keys import KeyJudgement, KeySeen, SignatureReport, SignatureState
 
 
@@ -134,8 +135,10 @@ class SignatureVerifier:
             cancellation=cancellation,
             allowance=allowance,
         )
+        judgements = tuple(self._judgements(job, offered))
+        copies = [part for judgement in judgements for key in judgement.keys for part in key.validity]
         return SignatureReport(
-            judgements=tuple(self._judgements(job, offered)),
+            judgements=tuple(merge_key_copies(judgement, copies, job.now) for judgement in judgements),
             issuers=job.signatures.issuers,
             digest_algorithms=job.signatures.digest_algorithms,
         )

@@ -47,6 +47,16 @@ class KeyState(StrEnum):
     REVOKED = "revoked"
 
 
+class KeyValidity(Struct, frozen=True, kw_only=True):
+    """The validity of a primary key or subkey, as declared by one copy of the key."""
+
+    primary: str
+    fingerprint: str
+    self_signed_at: datetime
+    expires: datetime | None
+    revoked: bool = False
+
+
 class KeySeen(Struct, frozen=True, kw_only=True):
     """One primary key that a source offered. User IDs are claims: nothing here proves who holds the key."""
 
@@ -66,6 +76,8 @@ class KeySeen(Struct, frozen=True, kw_only=True):
     """The block that the source offered, exactly."""
     notes: tuple[str, ...] = ()
     """What of the key is not shown here, and why: sentence parts for people."""
+    validity: tuple[KeyValidity, ...] = ()
+    """The primary key first, then its subkeys."""
 
 
 class KeyJudgement(Struct, frozen=True, kw_only=True):
@@ -87,6 +99,17 @@ class KeyJudgement(Struct, frozen=True, kw_only=True):
     that the signature claims. Its maker can claim any time."""
     detail: str = ""
     """The reason in a few words where there is one: a revocation's cause, what expired, why a block is undecodable."""
+    signed_after_expiry: bool = False
+    """The signature is valid and not future-dated, but newer than the key's expiry. Typical of an outdated key copy."""
+    signature_expiry: str = ""
+    """Describes the signature's own expiry, if it has passed. Renewing the key does not extend a signature."""
+    served_state: SignatureState | None = None
+    """The state under this block alone, if another copy of the key was applied."""
+
+    @property
+    def client_state(self) -> SignatureState:
+        """The state that a client sees. Clients do not merge copies of a key."""
+        return self.served_state or self.state
 
     @property
     def key_id(self) -> str:
@@ -95,12 +118,12 @@ class KeyJudgement(Struct, frozen=True, kw_only=True):
 
     @property
     def vouches(self) -> bool:
-        """Whether this key stands behind the document: a good signature, or one that has merely expired since."""
+        """Whether the signature is accepted. As in the clients, expiry alone does not reject it."""
         match self.state:
             case SignatureState.GOOD:
                 return True
             case SignatureState.EXPIRED_KEY | SignatureState.EXPIRED_SIGNATURE:
-                return self.valid_when_signed
+                return self.valid_when_signed or self.signed_after_expiry
             case (
                 SignatureState.REVOKED
                 | SignatureState.BAD
@@ -161,9 +184,9 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
         return Conclusion(kind=kind, reason="the registry offers no signing key")
     expired: KeyJudgement | None = None
     for judgement in report.judgements:
-        match _step(judgement.state, settings.client):
+        match _step(judgement.client_state, settings.client):
             case _Step.ACCEPT:
-                is_expired = judgement.state is not SignatureState.GOOD
+                is_expired = judgement.client_state is not SignatureState.GOOD
                 return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=judgement.key_id, expired=is_expired)
             case _Step.REMEMBER:
                 expired = expired or judgement
@@ -176,7 +199,7 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
     if expired is None:
         return Conclusion(kind=ConclusionKind.REFUSED, reason="no offered key made the signature (unknown issuer)")
     if settings.enforce_expiration:
-        return Conclusion(kind=ConclusionKind.REFUSED, reason=f"nothing but an {expired.state} verifies")
+        return Conclusion(kind=ConclusionKind.REFUSED, reason=f"nothing but an {expired.client_state} verifies")
     return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=expired.key_id, expired=True)
 
 
@@ -212,4 +235,4 @@ def _step(state: SignatureState, client: Client) -> _Step:
 
 def _refusal(judgement: KeyJudgement) -> str:
     detail = f" ({judgement.detail})" if judgement.detail else ""
-    return f"key {judgement.position + 1} of those offered ends the search: {judgement.state}{detail}"
+    return f"key {judgement.position + 1} of those offered ends the search: {judgement.client_state}{detail}"

@@ -79,6 +79,31 @@ def test_a_key_that_expired_since_it_signed_is_a_warning_and_a_refusal_where_tha
     assert scene.check(*BOTH, expected=1).confirmed("widget") == set()
 
 
+def test_outdated_key_copy_warns_until_the_policy_supplies_the_renewed_key(scene: Scene, workshop: Workshop) -> None:
+    key = workshop.make("Renewed <a@acme.example>", expires="2025-02-01")
+    outdated = workshop.armor(key)
+    workshop.run("--quick-set-expire", key.fingerprint, "never", when="20250115T000000")
+    releases = [released(name, workshop, key, outdated) for name in ("widget", "gadget")]
+    scene.serve(*releases)
+    scene.lock(*map(entry, releases))
+    result = scene.check(*BOTH, expected=0)
+    assert result.codes("gadget") == {"signing-key-expired"}
+    assert len(result.confirmed("gadget")) == 4
+
+    policy, key_file = scene.lock_file.with_name(".lockwarden.hcl"), scene.lock_file.with_name("key.asc")
+    require = 'require {\n  providers = ["*/*/*"]\n  unexpired_keys = true\n}\n'
+    policy.write_text(require)
+    assert scene.check(*BOTH, expected=1).confirmed("gadget") == set()
+
+    pin = f'signing_key "{key.fingerprint}" {{\n  providers = ["*/*/*"]\n  public_key = "key.asc"\n}}\n'
+    policy.write_text(require + pin)
+    key_file.write_text(workshop.armor(key))
+    assert scene.check(*BOTH, expected=0).codes("gadget") == set()
+
+    key_file.write_text("not a key")
+    scene.check_to_its_end(*BOTH, expected=2, form="text")
+
+
 def test_a_signature_over_a_weak_digest_is_never_taken_in_silence(scene: Scene, workshop: Workshop) -> None:
     key = workshop.make("Weak <a@acme.example>")
     release = released("widget", workshop, key, workshop.armor(key), "--digest-algo", "SHA1")

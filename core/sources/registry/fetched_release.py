@@ -42,6 +42,7 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import OWN_REFUSALS, BadAnswerError, NotThereError, SourceError
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -287,7 +288,7 @@ class FetchedRelease(Struct, kw_only=True):
 
     def _keys(self) -> tuple[KeySeen, ...]:
         keys = (key for each in self.documents for judgement in each.report.judgements for key in judgement.keys)
-        return tuple({key.fingerprint: key for key in keys}.values())
+        return select_current_copies(keys)
 
     def _problems(self, received: Sequence[ReceivedPackage]) -> Iterator[Problem]:
         yield from self._sums.problems

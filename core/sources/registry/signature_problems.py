@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from lockwarden.core.evidence.expired_keys import build_expiry_warning, describe_expiry
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values.clients import CLIENT_NAMES
@@ -24,6 +25,9 @@ def signature_problems(listed: SignedSums, *, source: str) -> Iterator[Problem]:
     """The problems of one document's signature; none for a good one that the client accepts."""
     for code, severity, message, hint in _problems(listed):
         yield Problem(code=code, severity=severity, message=message, hint=hint, source=source)
+    expired = [judgement for judgement in listed.report.judgements if judgement.state in _EXPIRED]
+    for judgement in expired[:_SHOWN]:
+        yield _report_expiry(listed, judgement, source)
 
 
 _Told = tuple[ProblemCode, Severity, str, str]
@@ -41,8 +45,6 @@ def _problems(listed: SignedSums) -> Iterator[_Told]:
         yield _bad(listed, by_state[SignatureState.BAD][0], weight)
     for judgement in by_state.get(SignatureState.REVOKED, ())[:_SHOWN]:
         yield _revoked(listed, judgement, weight)
-    for judgement in [each for state in by_state if state in _EXPIRED for each in by_state[state]][:_SHOWN]:
-        yield _expired(listed, judgement)
     if SignatureState.UNDECODABLE_SIGNATURE in by_state:
         yield _undecodable_signature(listed, by_state[SignatureState.UNDECODABLE_SIGNATURE][0], weight)
     if SignatureState.UNDECODABLE_KEY in by_state:
@@ -128,21 +130,20 @@ def _revoked(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _
     )
 
 
-def _expired(listed: SignedSums, judgement: KeyJudgement) -> _Told:
-    name, key = listed.document.name, judgement.key_id
-    what = "key" if judgement.state is SignatureState.EXPIRED_KEY else "signature"
-    hint = "ask the author to extend the key's validity and who runs the registry to offer it anew"
-    if not judgement.valid_when_signed:
-        severity = Severity.WARNING if listed.signers else Severity.ERROR
-        why = f": {judgement.detail}" if judgement.detail else ""
-        text = f"the {what} of {key} that signed {name} was not valid when it signed{why}"
-        return (ProblemCode.SIGNED_OUTSIDE_VALIDITY, severity, text, hint)
-    if listed.enforced_against(judgement):
-        severity = Severity.WARNING if listed.signers else Severity.ERROR
-        text = f"the {what} of {key} that signed {name} has expired since, which the settings refuse"
-        return (ProblemCode.SIGNING_KEY_EXPIRED, severity, text, hint)
-    text = f"the {what} of {key} that signed {name} has expired since; it was valid when it signed"
-    return (ProblemCode.SIGNING_KEY_EXPIRED, Severity.WARNING, text, hint)
+def _report_expiry(listed: SignedSums, judgement: KeyJudgement, source: str) -> Problem:
+    if not judgement.vouches:
+        code = ProblemCode.SIGNED_OUTSIDE_VALIDITY
+        consequence = f"The signature of {listed.document.name} is not accepted."
+        hint = "Check this machine's clock. If it is correct, ask the publisher to sign the release again."
+    elif listed.enforced_against(judgement):
+        code = ProblemCode.SIGNING_KEY_EXPIRED
+        consequence = "OPENTOFU_ENFORCE_GPG_EXPIRATION rejects the signature."
+        hint = "Ask the publisher to upload the renewed key to the registry, or unset the variable."
+    else:
+        return build_expiry_warning(judgement, source=source)
+    severity = Severity.WARNING if listed.signers else Severity.ERROR
+    message = f"{describe_expiry(judgement)} {consequence}"
+    return Problem(code=code, severity=severity, message=message, hint=hint, source=source)
 
 
 def _undecodable_signature(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told:

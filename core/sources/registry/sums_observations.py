@@ -67,6 +67,7 @@ def sums_observations(
                         signing_fingerprint=judgement.signing_fingerprint,
                         state=judgement.state,
                         valid_when_signed=judgement.valid_when_signed,
+                        signed_after_expiry=judgement.signed_after_expiry,
                         signed_at=judgement.signed_at,
                         refused=listed.misplaced or in_conflict or listed.enforced_against(judgement),
                     ),

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.workshop import Judge, Key, VerifierAt, Workshop
+from contract.signatures.workshop import DOCUMENT, Judge, Key, VerifierAt, Workshop
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
@@ -32,14 +32,14 @@ class TestKeys:
         assert judgement.keys[0].state is KeyState.EXPIRED
         assert judgement.keys[0].expires == EXPIRY
 
-    def test_a_key_that_had_expired_before_signing_does_not_vouch(self, judge: Judge, workshop: Workshop) -> None:
+    def test_signature_made_after_key_expiry_is_accepted(self, judge: Judge, workshop: Workshop) -> None:
         key = workshop.make()
         late = workshop.sign(key, when="20260201T000000")
         workshop.run("--quick-set-expire", key.fingerprint, "20251231T000000", when="20250301T000000")
         judgement = judge(late, workshop.armor(key))
         assert judgement.state is SignatureState.EXPIRED_KEY
         assert not judgement.valid_when_signed
-        assert not judgement.vouches
+        assert judgement.vouches
 
     def test_the_stated_clock_decides(
         self, verifier_at: VerifierAt, workshop: Workshop, expiring: Key, document: bytes
@@ -70,6 +70,31 @@ class TestKeys:
         signature = workshop.sign(key)
         workshop.run("--quick-set-expire", key.fingerprint, "20301231T000000", when="20250601T000000")
         assert judge(signature, workshop.armor(key)).state is SignatureState.GOOD
+
+    @pytest.mark.parametrize("layout", ["two blocks", "one block"])
+    @pytest.mark.parametrize("order", [1, -1], ids=["old first", "new first"])
+    @pytest.mark.parametrize(
+        ("before", "after", "state"),
+        [("2025-12-31", "2030-12-31", SignatureState.GOOD), ("2030-12-31", "2025-12-31", SignatureState.EXPIRED_KEY)],
+    )
+    def test_newest_copy_decides(
+        self,
+        verifier: SignatureVerifier,
+        workshop: Workshop,
+        layout: str,
+        order: int,
+        before: str,
+        after: str,
+        state: SignatureState,
+    ) -> None:
+        key = workshop.add_subkey(workshop.make(usage="cert", expires=before), expires=before)
+        old_copy, signature = workshop.export(key), workshop.sign(key)
+        workshop.run("--quick-set-expire", key.fingerprint, after, when="20250601T000000")
+        workshop.run("--quick-set-expire", key.fingerprint, after, "*", when="20250601T000000")
+        copies = [old_copy, workshop.export(key)][::order]
+        offered = [workshop.wrap(block) for block in (copies if layout == "two blocks" else [b"".join(copies)])]
+        report = verify_now(verifier, document=DOCUMENT, signature=signature, offered=offered)
+        assert {judgement.state for judgement in report.judgements} == {state}
 
     def test_a_key_from_the_future_counts_as_expired(self, judge: Judge, workshop: Workshop) -> None:
         key = workshop.make(when="20270101T000000")

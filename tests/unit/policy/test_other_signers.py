@@ -134,9 +134,9 @@ MISTAKES = {
         "3: a key of sshsig needs no public_key",
         "remove",
     ),
-    "a key file for gpg": (
-        f'signing_key "{"0" * 40}" {{\n  public_key = "keys/acme.pub"\n  {PROVIDERS}\n}}\n',
-        "2: a GPG key has no public_key",
+    "an expiry date for gpg": (
+        f'signing_key "{"0" * 40}" {{\n  not_after = "2027-12-31T00:00:00Z"\n  {PROVIDERS}\n}}\n',
+        "2: a GPG key has no not_after",
         "name the scheme",
     ),
     "a scheme that is not built": (

@@ -1,0 +1,30 @@
+"""The warning for an accepted signature whose key, or the signature itself, has expired."""
+
+from __future__ import annotations
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
+
+
+def describe_expiry(judgement: KeyJudgement) -> str:
+    """Say what expired. The text names no release, because one key usually signs many."""
+    return f"Signing key {judgement.key_id}: {judgement.detail or judgement.state}."
+
+
+def build_expiry_warning(judgement: KeyJudgement, *, source: str) -> Problem:
+    """Build the warning, which is the same for every release that the key signed."""
+    hint = "Ask the publisher to sign the release again."
+    if judgement.state is SignatureState.EXPIRED_KEY:
+        hint = (
+            "The registry may serve an outdated copy. If the publisher has renewed the key, set `public_key` to the"
+            f' renewed copy in the policy\'s `signing_key "{judgement.fingerprint}"` block.'
+        )
+    return Problem(
+        code=ProblemCode.SIGNING_KEY_EXPIRED,
+        severity=Severity.WARNING,
+        message=f"{describe_expiry(judgement)} The signature is otherwise valid.",
+        hint=hint,
+        source=source,
+    )

@@ -1,0 +1,91 @@
+"""Apply a policy's own copies of GPG keys, and its `unexpired_keys` requirement, to an audit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.expired_keys import build_expiry_warning, describe_expiry
+from lockwarden.core.evidence.observations import Observation, SignedBy
+from lockwarden.core.evidence.source_answers import Audit, Problem, SourceAnswer
+from lockwarden.core.policy.model import Policy, Rule
+from lockwarden.core.policy.pins import signers_by_document
+from lockwarden.core.values.key_copies import merge_key_copies
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.signing_keys import KeyJudgement, KeyValidity, SignatureState
+
+
+def apply_key_expiry(policy: Policy, audit: Audit, now: datetime) -> Audit:
+    """Re-evaluate the accepted GPG signatures. Signatures that the audit rejected stay rejected."""
+    copies = [part for key in policy.keys_for(audit.address) for part in key.validity]
+    rule = next((block.rule for block in policy.requirements_for(audit.address) if block.unexpired_keys), None)
+    if not copies and rule is None:
+        return audit
+    return replace(audit, source_answers=tuple(_update(answer, copies, rule, now) for answer in audit.source_answers))
+
+
+def _update(answer: SourceAnswer, copies: Sequence[KeyValidity], rule: Rule | None, now: datetime) -> SourceAnswer:
+    signers = signers_by_document(answer)
+    judgements = {
+        (signature.document.sha256, judgement.signing_fingerprint): merge_key_copies(judgement, copies, now)
+        for signature in answer.signatures
+        for judgement in signature.judgements
+        if judgement.vouches and judgement.fingerprint in signers.get(signature.document.sha256, ())
+    }
+    if not judgements:
+        return answer
+
+    def update_observation(observation: Observation) -> Observation:
+        if not isinstance(observation, SignedBy) or not observation.vouches:
+            return observation
+        judgement = judgements[observation.document.sha256, observation.signing_fingerprint]
+        forbidden = rule is not None and judgement.state is not SignatureState.GOOD
+        return replace(
+            observation,
+            state=judgement.state,
+            valid_when_signed=judgement.valid_when_signed,
+            signed_after_expiry=judgement.signed_after_expiry,
+            refused=f"{rule} requires an unexpired key" if forbidden else "",
+        )
+
+    updated = replace(
+        answer, observations=tuple((hash_, update_observation(seen)) for hash_, seen in answer.observations)
+    )
+    rejected = signers_by_document(updated).keys() != signers.keys()
+    severity = Severity.ERROR if rejected else Severity.WARNING
+    problems = [
+        problem
+        for problem in answer.problems
+        if (problem.code, problem.severity) != (ProblemCode.SIGNING_KEY_EXPIRED, Severity.WARNING)
+    ]
+    for judgement in judgements.values():
+        problems += _report(judgement, rule, severity, answer.source.id)
+    updated = replace(updated, problems=tuple(dict.fromkeys(problems)))
+    return _reject(updated) if rejected else updated
+
+
+def _reject(answer: SourceAnswer) -> SourceAnswer:
+    """Withdraw all evidence of a registry whose checksums no longer have an accepted signature."""
+    reason = "the policy rejects the signing key as expired or revoked"
+    observations = tuple((hash_, replace(seen, refused=seen.refused or reason)) for hash_, seen in answer.observations)
+    return replace(answer, observations=observations, lists=())
+
+
+def _report(judgement: KeyJudgement, rule: Rule | None, severity: Severity, source: str) -> Iterator[Problem]:
+    if judgement.state is SignatureState.REVOKED:
+        yield Problem(
+            code=ProblemCode.SIGNING_KEY_REVOKED,
+            severity=severity,
+            message=f"Signing key {judgement.key_id} is revoked in the policy's copy of the key.",
+            hint="Upgrade to a release that is signed with the publisher's current key.",
+            source=source,
+        )
+    elif judgement.state is not SignatureState.GOOD:
+        problem = build_expiry_warning(judgement, source=source)
+        if rule is not None:
+            message = f"{describe_expiry(judgement)} The policy requires unexpired keys ({rule})."
+            problem = replace(problem, severity=severity, message=message)
+        yield problem

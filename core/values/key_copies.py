@@ -1,0 +1,53 @@
+"""Reconcile copies of one OpenPGP key. The newest self-signature sets the expiry, and any revocation applies."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from datetime import datetime
+
+from msgspec.structs import replace
+
+from lockwarden.core.values.signing_keys import KeyJudgement, KeySeen, KeyState, KeyValidity, SignatureState
+
+
+def merge_key_copies(judgement: KeyJudgement, copies: Sequence[KeyValidity], now: datetime) -> KeyJudgement:
+    """Update a valid signature's state from other copies of its key. A rejected signature stays rejected."""
+    if not judgement.vouches:
+        return judgement
+    used = {judgement.fingerprint, judgement.signing_fingerprint}
+
+    def select(parts: Iterable[KeyValidity]) -> list[KeyValidity]:
+        return [part for part in parts if part.primary == judgement.fingerprint and part.fingerprint in used]
+
+    served = select(part for key in judgement.keys[:1] for part in key.validity)
+    others = select(copies)
+    updated = replace(judgement, served_state=judgement.client_state)
+    if any(part.revoked for part in others):
+        return replace(updated, state=SignatureState.REVOKED, detail="revoked in another copy of the key")
+    newest = [_find_newest(part, others, now) for part in served]
+    if newest == served:
+        return judgement
+    expiry = min((part.expires for part in newest if part.expires is not None), default=None)
+    late = expiry is not None and judgement.signed_at is not None and expiry <= judgement.signed_at
+    updated = replace(updated, valid_when_signed=not late, signed_after_expiry=late)
+    if expiry is not None and expiry <= now:
+        return replace(updated, state=SignatureState.EXPIRED_KEY, detail=f"the key expired on {expiry:%Y-%m-%d}")
+    state = SignatureState.EXPIRED_SIGNATURE if judgement.signature_expiry else SignatureState.GOOD
+    return replace(updated, state=state, detail=judgement.signature_expiry)
+
+
+def select_current_copies(keys: Iterable[KeySeen]) -> tuple[KeySeen, ...]:
+    """Return one copy of each key for display: a revoked copy if there is one, otherwise the newest."""
+    current: dict[str, KeySeen] = {}
+    for key in keys:
+        current[key.fingerprint] = max(current.get(key.fingerprint, key), key, key=_rank_copy)
+    return tuple(current.values())
+
+
+def _rank_copy(key: KeySeen) -> tuple[bool, list[datetime]]:
+    return key.state is KeyState.REVOKED, [part.self_signed_at for part in key.validity]
+
+
+def _find_newest(served: KeyValidity, others: Sequence[KeyValidity], now: datetime) -> KeyValidity:
+    candidates = (part for part in others if part.fingerprint == served.fingerprint and part.self_signed_at <= now)
+    return max((served, *candidates), key=lambda part: part.self_signed_at)

@@ -1,0 +1,110 @@
+"""Outdated copies of GPG keys: merging, the policy's `public_key`, and `unexpired_keys`."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from builders.audits import LINUX, ORIGIN, SUMS, answer, audit, reported, signed, zh
+from builders.registry_cases import MAIN_KEY, OTHER_KEY, SIGNED_AT, judgement, key, signed_sums
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.expired_keys import build_expiry_warning
+from lockwarden.core.policy.applied_policy import apply_policy
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.policy.read import read_policy
+from lockwarden.core.values.errors import InputError, PolicyError
+from lockwarden.core.values.key_copies import merge_key_copies, select_current_copies
+from lockwarden.core.values.signing_keys import KeyState, KeyValidity, SignatureState
+
+DAY = timedelta(days=1)
+NOW = datetime(2030, 1, 1, tzinfo=UTC)
+OUTDATED = KeyValidity(
+    primary=MAIN_KEY, fingerprint=MAIN_KEY, self_signed_at=SIGNED_AT - 9 * DAY, expires=SIGNED_AT - DAY
+)
+RENEWED = replace(OUTDATED, self_signed_at=SIGNED_AT - 2 * DAY, expires=NOW + DAY)
+EXPIRED = replace(
+    judgement(SignatureState.EXPIRED_KEY, valid_when_signed=False),
+    signed_after_expiry=True,
+    keys=(replace(key(MAIN_KEY), validity=(OUTDATED,)),),
+)
+PIN = f'signing_key "{MAIN_KEY}" {{\n  public_key = "key.asc"\n  providers = ["*/*/*"]\n}}\n'
+REQUIRE = 'require {\n  unexpired_keys = true\n  providers = ["*/*/*"]\n}\n'
+
+
+def load_policy(text: str, copy: KeyValidity | None) -> Policy:
+    def read_key(_: bytes) -> tuple[KeyValidity, ...]:
+        if copy is None:
+            raise InputError("not a key")
+        return (copy,)
+
+    return read_policy(text.encode(), path="policy.hcl", folder=Path("/"), named_file=str.encode, read_gpg_key=read_key)
+
+
+@pytest.mark.parametrize(
+    ("copy", "state"),
+    [
+        pytest.param(RENEWED, SignatureState.GOOD, id="renewed"),
+        pytest.param(replace(RENEWED, expires=NOW), SignatureState.EXPIRED_KEY, id="expired again"),
+        pytest.param(replace(RENEWED, self_signed_at=SIGNED_AT - 10 * DAY), SignatureState.EXPIRED_KEY, id="older"),
+        pytest.param(replace(RENEWED, self_signed_at=NOW + DAY), SignatureState.EXPIRED_KEY, id="future-dated"),
+        pytest.param(replace(RENEWED, primary=OTHER_KEY), SignatureState.EXPIRED_KEY, id="subkey of another key"),
+        pytest.param(replace(OUTDATED, revoked=True), SignatureState.REVOKED, id="revoked"),
+    ],
+)
+def test_newest_self_signature_decides(copy: KeyValidity, state: SignatureState) -> None:
+    merged = merge_key_copies(EXPIRED, [copy], NOW)
+    assert (merged.state, merged.client_state) == (state, SignatureState.EXPIRED_KEY)
+
+
+@pytest.mark.parametrize("state", [SignatureState.REVOKED, SignatureState.BAD])
+def test_renewal_does_not_rescue_a_rejected_signature(state: SignatureState) -> None:
+    assert merge_key_copies(replace(EXPIRED, state=state), [RENEWED], NOW).state is state
+
+
+def test_renewal_does_not_extend_the_signature() -> None:
+    merged = merge_key_copies(replace(EXPIRED, signature_expiry="expired"), [RENEWED], NOW)
+    assert merged.state is SignatureState.EXPIRED_SIGNATURE
+
+
+def test_revoked_or_newest_copy_is_displayed() -> None:
+    outdated = EXPIRED.keys[0]
+    renewed, revoked = replace(outdated, validity=(RENEWED,)), replace(outdated, state=KeyState.REVOKED)
+    assert select_current_copies([outdated, renewed, outdated]) == (renewed,)
+    assert select_current_copies([revoked, renewed]) == (revoked,)
+
+
+@pytest.mark.parametrize(
+    ("text", "copy", "problems", "accepted"),
+    [
+        (PIN, OUTDATED, [("signing-key-expired", "warning")], True),
+        (PIN, RENEWED, [], True),
+        (REQUIRE, None, [("signing-key-expired", "error")], False),
+        (PIN + REQUIRE, RENEWED, [], True),
+        (PIN, replace(RENEWED, revoked=True), [("signing-key-revoked", "error")], False),
+    ],
+    ids=["same copy", "renewed", "required", "required and renewed", "revoked"],
+)
+def test_policy_outcome(text: str, copy: KeyValidity | None, problems: list[tuple[str, str]], accepted: bool) -> None:
+    signature = signed(LINUX, state=EXPIRED.state, valid_when_signed=False, fingerprint=MAIN_KEY)
+    served = replace(
+        answer(ORIGIN, (zh("a"), replace(signature, signed_after_expiry=True)), (zh("a"), reported(LINUX))),
+        signatures=(replace(signed_sums("", EXPIRED).signature, document=SUMS),),
+        problems=(build_expiry_warning(EXPIRED, source=ORIGIN.id),),
+    )
+    (result,) = apply_policy(load_policy(text, copy), audit(served), NOW).audit.source_answers
+    assert [(problem.code, problem.severity) for problem in result.problems] == problems
+    assert [observation.vouches for _, observation in result.observations] == [accepted, accepted]
+
+
+def test_unexpired_keys_does_not_require_a_signature() -> None:
+    unsigned = audit(answer(ORIGIN, (zh("a"), reported(LINUX))))
+    assert apply_policy(load_policy(REQUIRE, None), unsigned, NOW).audit == unsigned
+
+
+@pytest.mark.parametrize("copy", [None, replace(RENEWED, primary=OTHER_KEY)], ids=["not a key", "another key"])
+def test_public_key_must_contain_the_pinned_key(copy: KeyValidity | None) -> None:
+    with pytest.raises(PolicyError) as raised:
+        load_policy(PIN, copy)
+    assert [diagnostic.line for diagnostic in raised.value.diagnostics] == [2]
