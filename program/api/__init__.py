@@ -180,7 +180,7 @@ def _prepare(
     )
     parsed = read_options(flags, directory=Path.cwd(), current=current_platform())
     runtime = guarded_runtime(parsed, paths, recursive=options.recursive)
-    diagnostics = [] if runtime.configured is None else list(runtime.configured.config.diagnostics)
+    diagnostics = list(runtime.diagnostics)
     runtime = prepare_cache(runtime, parsed, diagnostics.append)
     warnings = (str(diagnostic) for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
     return parsed, runtime, (*runtime.notes, *warnings)
