@@ -91,7 +91,7 @@ STANDARDS: Final[Mapping[ProblemCode, Meaning]] = {
     # What a change proposes
     ProblemCode.POLICY_PROPOSED: Meaning(
         "policy proposed",
-        "The change brings another policy.",
+        "The change modifies the policy. This code supersedes policy-changed, which is no longer reported.",
         "What counts is the base's until the base has it.",
         severity=Severity.NOTE,
     ),
