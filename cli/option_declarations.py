@@ -69,7 +69,8 @@ _PACKAGES: Final = (
         "--timeout",
         type=int,
         metavar="SECONDS",
-        help="How long the audit of one release may take; what was not asked by then stays unchecked. Default: 600.",
+        help="Time limit for auditing one release, excluding time lost to other releases' downloads. "
+        "Hashes not verified by then remain unchecked. Default: 600.",
     ),
 )
 

@@ -73,6 +73,7 @@ VARIABLES: Final[Told] = (
         "Whether OpenTofu insists on signatures, and on keys that have not expired. Judged is as OpenTofu would.",
     ),
     ("GIT_AUTHOR_NAME, GIT_AUTHOR_EMAIL", "Who records an approval, in place of what git's configuration says."),
+    ("GIT_CONFIG_COUNT", "Git settings from the environment. Only safe.directory entries are used."),
     (
         "GIT_CONFIG_GLOBAL, GIT_CONFIG_SYSTEM, GIT_CONFIG_NOSYSTEM",
         "Where git's own settings are; with --base they may not lie in the working tree.",
