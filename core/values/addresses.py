@@ -23,7 +23,6 @@ MAX_LENGTH: Final = 1024
 
 _HTTPS_PORT: Final = 443
 _MAX_PORT: Final = 65535
-_REDUNDANT_PREFIXES: Final = ("terraform-", "opentofu-")
 _FORM: Final = "an address looks like registry.opentofu.org/hashicorp/aws: hostname/namespace/type"
 
 
@@ -118,13 +117,13 @@ class ProviderAddress(Struct, frozen=True):
         if len(parts) == 1:
             return cls(Hostname.parse(default_registry), DEFAULT_NAMESPACE, type_name)
         legacy = parts[-2] == LEGACY_NAMESPACE
-        namespace = LEGACY_NAMESPACE if legacy else _part(text, "namespace", parts[-2])
+        namespace = LEGACY_NAMESPACE if legacy else _part(text, "namespace", parts[-2], allow_underscores=True)
         hostname = Hostname.parse(parts[0] if len(parts) == 3 else default_registry)
         if legacy and hostname.ascii != Hostname.parse(default_registry).ascii:
             raise InvalidAddressError(
                 f"“{text}” is not a provider address: the namespace “-” exists only on {default_registry}", hint=_FORM
             )
-        _refuse_redundant_prefix(text, type_name)
+        _refuse_redundant_prefix(text, type_name, hostname)
         return cls(hostname, namespace, type_name)
 
     @property
@@ -152,13 +151,13 @@ class ProviderAddress(Struct, frozen=True):
         return f"{self.hostname.display}/{self.namespace}/{self.type}"
 
 
-def _part(text: str, what: str, part: str) -> str:
+def _part(text: str, what: str, part: str, *, allow_underscores: bool = False) -> str:
     if "." in part or "--" in part:
         raise InvalidAddressError(
             f"“{text}” is not a provider address: its {what} must have no dots and no double dashes", hint=_FORM
         )
     try:
-        display = normalised_name(part)[1]
+        display = normalised_name(part, allow_underscores=allow_underscores)[1]
     except DomainNameError as error:
         raise InvalidAddressError(f"“{text}” is not a provider address: its {what}: {error}", hint=_FORM) from error
     if "." in display or "--" in display:
@@ -168,8 +167,10 @@ def _part(text: str, what: str, part: str) -> str:
     return display
 
 
-def _refuse_redundant_prefix(text: str, type_name: str) -> None:
-    for prefix in _REDUNDANT_PREFIXES:
+def _refuse_redundant_prefix(text: str, type_name: str, hostname: Hostname) -> None:
+    # Terraform does not reserve "opentofu-", so other registries may have such a provider.
+    prefixes = ("terraform-", "opentofu-") if hostname.ascii == OPENTOFU_REGISTRY else ("terraform-",)
+    for prefix in prefixes:
         if not type_name.startswith(prefix):
             continue
         bare = type_name.removeprefix(f"{prefix}provider-")

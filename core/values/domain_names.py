@@ -24,17 +24,14 @@ class DomainNameError(ValueError):
     """The text is not a name that the clients accept; the message says why."""
 
 
-def normalised_name(text: str) -> tuple[str, str]:
+def normalised_name(text: str, *, allow_underscores: bool = False) -> tuple[str, str]:
     """The name in its ASCII form (punycode) and in its Unicode form; a dot at the end stays.
 
-    Raises DomainNameError.
+    `allow_underscores` is for provider namespaces, which may contain them since Terraform 1.16. Raises DomainNameError.
     """
-    if text.isascii():
-        mapped = text.lower()
-        if any(not (char.isalnum() or char in "-.") for char in mapped):
-            raise DomainNameError(_ONLY)
-    else:
-        mapped = _mapped(text)
+    mapped = "_".join(map(_mapped, text.split("_"))) if allow_underscores else _mapped(text)
+    if mapped != mapped.strip("_"):
+        raise DomainNameError("leading and trailing underscores are not allowed")
     labels = mapped.split(".")
     if not any(labels):
         raise DomainNameError("it is empty")
@@ -53,6 +50,10 @@ _ONLY: Final = "only letters, digits and dashes are allowed, and no dash at eith
 
 
 def _mapped(text: str) -> str:
+    if text.isascii():
+        if any(not (char.isalnum() or char in "-.") for char in text):
+            raise DomainNameError(_ONLY)
+        return text.lower()
     if any(char in _REFUSED for char in text):
         raise DomainNameError(_ONLY)
     try:

@@ -40,7 +40,7 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         if len(parts) not in (2, 3):
             raise InvalidAddressError(f"“{text}” is not a pattern: it needs two or three parts", hint=_FORM)
         hostname = _hostname(parts[0]) if len(parts) == 3 else Hostname.parse(default_registry).ascii
-        namespace = _name(text, "namespace", parts[-2])
+        namespace = _name(text, "namespace", parts[-2], allow_underscores=True)
         type_name = _name(text, "type", parts[-1])
         if hostname == WILDCARD and not namespace == type_name == WILDCARD:
             raise InvalidAddressError(
@@ -104,11 +104,11 @@ def _hostname(text: str) -> str:
     return WILDCARD if text == WILDCARD else Hostname.parse(text).ascii
 
 
-def _name(pattern: str, what: str, part: str) -> str:
+def _name(pattern: str, what: str, part: str, *, allow_underscores: bool = False) -> str:
     if part == WILDCARD:
         return part
     try:
-        name = normalised_name(part)[1] if part else ""
+        name = normalised_name(part, allow_underscores=allow_underscores)[1] if part else ""
     except DomainNameError as error:
         raise InvalidAddressError(
             f"“{pattern}” is not a pattern: its {what} must be a name or *: {error}", hint=_FORM

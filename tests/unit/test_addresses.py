@@ -131,7 +131,11 @@ def test_an_address_has_one_canonical_form(text: str, expected: str) -> None:
         "a/b/c/d",
         "a//b",
         "a/b/",
-        "a_b/c",
+        "a/b_c",
+        "_a/c",
+        "a_/c",
+        "a_!b/c",
+        "a_b.example/c/d",
         "a--b/c",
         "-a/c",
         "a/c-",
@@ -207,3 +211,12 @@ def test_addresses_sort_by_the_punycode_of_their_host() -> None:
 
 def test_equal_addresses_are_one_key() -> None:
     assert len({ProviderAddress.parse("acme/widget"), ProviderAddress.parse("Registry.OpenTofu.org/ACME/Widget")}) == 1
+
+
+@table("namespace", ["my_org", "My_Org", "a__b", "a-_b", "Bücher_org"])
+def test_namespace_may_contain_underscores(namespace: str) -> None:
+    assert ProviderAddress.parse(f"app.terraform.io/{namespace}/widget").namespace == namespace.lower()
+
+
+def test_terraform_registry_does_not_reserve_the_opentofu_prefix() -> None:
+    assert ProviderAddress.parse("registry.terraform.io/acme/opentofu-tools").type == "opentofu-tools"
