@@ -26,6 +26,7 @@ from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.printable import reveal
 from lockwarden.core.values.terminals import Signs, When
+from lockwarden.core.values.text_encoding import decode_text
 
 MAX_BYTES: Final = 64 * 1024
 """Size of the file."""
@@ -125,7 +126,7 @@ class _Reader:
         import tomllib
 
         try:
-            text = self._data.decode("utf-8")
+            text = decode_text(self._data)
             document = tomllib.loads(text)
         except UnicodeDecodeError as error:
             line = self._data.count(b"\n", 0, error.start) + 1

@@ -12,9 +12,11 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.atomic_writing import reason_of
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.printable import reveal
+from lockwarden.core.values.text_encoding import decode_text
 
 MAX_BYTES: Final = 4 * 1024 * 1024
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f]")
+_COMMENT: Final = re.compile(r"(?:^|\s)#.*")
 _REVISION: Final = re.compile(r"@(?!\{)")
 _FORM: Final = "write one repository a line, such as payments or payments@refs/heads/main; # begins a comment"
 
@@ -53,9 +55,9 @@ def read_list(path: Path, *, name: str) -> tuple[ListedRepository, ...]:
     if len(data) > MAX_BYTES:
         raise InputError(f"the list {name} is larger than the limit of {MAX_BYTES} bytes", hint=_FORM)
     try:
-        text = data.decode("utf-8-sig")
+        text = decode_text(data)
     except UnicodeDecodeError as error:
-        raise InputError(f"the list {name} is not UTF-8", hint=_FORM) from error
+        raise InputError(f"the list {name} is not UTF-8", hint="Save the file as UTF-8.") from error
     found = tuple(_lines(name, text))
     if not found:
         raise InputError(f"the list {name} names no repository", hint=_FORM)
@@ -65,11 +67,11 @@ def read_list(path: Path, *, name: str) -> tuple[ListedRepository, ...]:
 def _lines(list_name: str, text: str) -> list[ListedRepository]:
     found = []
     for number, whole in enumerate(text.split("\n"), start=1):
-        line = whole.strip(" \t\r")
-        if not line or line.startswith("#"):
+        line = _COMMENT.sub("", whole).strip()
+        if not line:
             continue
         name, revision = split_revision(line)
         if not name or _CONTROL.search(line):
             raise InputError(f"{list_name}:{number}: “{reveal(line)}” names no repository", hint=_FORM)
-        found.append(ListedRepository(name=name, revision=revision, line=number))
+        found.append(ListedRepository(name=name.rstrip(), revision=revision.lstrip(), line=number))
     return found
