@@ -107,7 +107,3 @@ def test_patterns_serve_the_same_providers(home: Home, case: str, host: str) -> 
     served = [each for each in installation.methods if serves(each, address)]
     assert bool(served) is recorded[host]
     assert config.diagnostics == ()
-
-
-def test_namespace_with_underscore_is_accepted() -> None:
-    assert "ac_me" in {entry.address.namespace for entry in accepted(UNDERSCORE, Client.TERRAFORM).providers}

@@ -44,7 +44,10 @@ OTHER_WORDS = {
 }
 """Files whose first error Lockwarden words in its own way."""
 
-ALL = [(name, client) for name in RECORDED["files"] for client in Client]
+UNDERSCORE = "address: underscore"
+"""The recorded client versions reject this file. Terraform 1.16 accepts it."""
+
+ALL = [(name, client) for name in RECORDED["files"] if name != UNDERSCORE for client in Client]
 ACCEPTED = [(name, client) for name, client in ALL if RECORDED["files"][name][client.value]["exit"] == 0]
 REFUSED = [case for case in ALL if case not in ACCEPTED]
 
@@ -175,3 +178,7 @@ def test_the_lines_of_a_canonical_file_are_those_of_its_text(name: str, client: 
         assert [locked.line for locked in entry.hashes] == [
             entry.line + start + 2 + index for index in range(len(listed[start + 1 :][:-1]))
         ]
+
+
+def test_namespace_with_underscore_is_accepted() -> None:
+    assert "ac_me" in {entry.address.namespace for entry in accepted(UNDERSCORE, Client.TERRAFORM).providers}
