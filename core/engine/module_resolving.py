@@ -134,7 +134,9 @@ async def _asked(
     ):
         packages = OciPackages(network.oci_registries, store)
         registries = ModuleRegistries(network.http, network.services(Client.OPENTOFU))
-        meanings = ModuleMeanings(network.http, store, packages, registries, None if options.offline else remotes)
+        meanings = ModuleMeanings(
+            network.http_with_netrc, store, packages, registries, None if options.offline else remotes
+        )
 
         async def ask(question: ModuleQuestion) -> None:
             async with slots:

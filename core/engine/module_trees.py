@@ -120,7 +120,7 @@ class PackageTrees:
             await packages.unpack(await packages.resolve(exact), folder)
             return None
         wanted = zh_of_digest(bytes.fromhex(Digest.parse(revision).value))
-        digest = await digest_of_archive(self._network.http, self._store, package, wanted=wanted)
+        digest = await digest_of_archive(self._network.http_with_netrc, self._store, package, wanted=wanted)
         if digest != revision:
             return Unresolved(reason=f"the archive is {digest} now, and {revision} cannot be had any more", hint=_LOOK)
         if await self._store.unpack(wanted, folder, kind=package.kind) is None:

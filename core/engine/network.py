@@ -53,7 +53,7 @@ class Network:
     def registry(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
         """The providers' origin registries. Raises ToolError when gpg is missing."""
         source = RegistrySource(
-            self._http_for(method),
+            self._http_for(method, settings.client),
             self._store,
             self._verifier_for(settings.client),
             settings,
@@ -72,7 +72,7 @@ class Network:
         trusted = mirror is not None and mirror.trust_all_hashes
         if self._place.evidence is not None:
             trusted = any(each.id == ref.id and each.trusted for each in self._place.evidence.replayer.plan.sources)
-        http, probes = self._http_for(method), self._probes
+        http, probes = self._http_for(method, settings.client), self._probes
         try:
             source = NetworkMirrorSource(http, self._store, url, settings, id=ref.id, trusted=trusted, probes=probes)
         except httpx.InvalidURL:
@@ -94,9 +94,16 @@ class Network:
 
         return await fitting_repositories(self.oci_registries, names)
 
-    def _http_for(self, method: Method | None) -> HttpClient:
+    @cached_property
+    def http_with_netrc(self) -> HttpClient:
+        """Both clients use netrc credentials for modules. Only Terraform uses them to install providers."""
+        configured = self._place.configured
+        return self.http if configured is None else self.http.with_logins(configured.netrc.find_login)
+
+    def _http_for(self, method: Method | None, client: Client) -> HttpClient:
+        http = self.http_with_netrc if client is Client.TERRAFORM else self.http
         retries = method.download_retry_count if isinstance(method, Direct | NetworkMirror) else None
-        return self.http if retries is None else self.http.with_package_retries(within(retries))
+        return http if retries is None else http.with_package_retries(within(retries))
 
     def services(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
         """Return the service URLs that override service discovery, by host."""

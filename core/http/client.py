@@ -45,6 +45,7 @@ if TYPE_CHECKING:
     from lockwarden.core.http.elsewhere import PackagesElsewhere
     from lockwarden.core.http.package_streams import AnswerHead, PackageStream
     from lockwarden.core.http.transport_errors import TransportFailure
+    from lockwarden.core.values.secret import Secret
 
 _ISSUER_SECONDS: Final = 5.0
 """For asking who issued a certificate that was refused, so that the error can say it."""
@@ -83,6 +84,7 @@ class HttpClient:
         self._now = now
         self._opened: httpx.AsyncClient | None = None
         self._tokens = HostTokens(credentials)
+        self._find_login: Callable[[str], Secret | None] = lambda _: None
         self._secrets: set[str] = set()
         self._document_slots = Slots(settings.documents_per_host)
         self._package_slots = package_slots or Slots(settings.packages_per_host)
@@ -114,6 +116,20 @@ class HttpClient:
         other = copy(self)
         other.settings = replace(self.settings, package_retries=times)
         return other
+
+    def with_logins(self, find_login: Callable[[str], Secret | None]) -> Self:
+        """Return the same open client with a lookup from download URLs to base64-encoded Basic credentials."""
+        other = copy(self)
+        other._find_login = find_login
+        return other
+
+    def build_login_headers(self, url: str) -> dict[str, str]:
+        """Return the Authorization header for a download, or no headers if its host has no login."""
+        login = self._find_login(url)
+        if login is None:
+            return {}
+        self.tape.sent(login.expose())
+        return {"Authorization": f"Basic {login.expose()}"}
 
     async def get_document(
         self,

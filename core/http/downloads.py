@@ -48,9 +48,8 @@ def unsuccessful(stream: PackageStream, stage: Stage) -> SourceError:
             message,
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
-            hint="packages are fetched without credentials, as OpenTofu does, while Terraform shows what .netrc has for"
-            " the host; ask who runs the source to give out links that work without, and whether a filter on the way"
-            " refuses it",
+            hint="If the download needs a password, check the host's entry in ~/.netrc (or $NETRC). OpenTofu does not"
+            " use that file for providers and needs a URL that works without credentials.",
         )
     if stream.status == _PROXY:
         hint = "write the proxy's user name and password into HTTPS_PROXY or HTTP_PROXY"

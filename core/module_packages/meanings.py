@@ -124,7 +124,9 @@ class ModuleMeanings:
         return (await self._onward(location.address, f"version {version}", hops))[0]
 
     async def _page(self, page: PageUrl, hops: int) -> Meant:
-        document = await self._http.get_document(page.url, stage=Stage.METADATA, limit=_PAGE_LIMIT)
+        document = await self._http.get_document(
+            page.url, stage=Stage.METADATA, limit=_PAGE_LIMIT, headers=self._http.build_login_headers(page.url)
+        )
         where = redacted(page.url)
         if document.status not in _SUCCESS:
             said = f"{where} answered {document.status} {phrase(document.status)}".rstrip()
@@ -167,5 +169,5 @@ async def digest_of_archive(
 
     Raises NoAnswerError when it could not be fetched, BadAnswerError when there is none or it cannot be used.
     """
-    stored = await download(http, archive.url, store, expected=wanted)
+    stored = await download(http, archive.url, store, expected=wanted, headers=http.build_login_headers(archive.url))
     return f"sha256:{stored.zh.value}"

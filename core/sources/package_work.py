@@ -66,7 +66,8 @@ async def package_evidence(
     async def fetch() -> KnownPackage:
         if known and work.zh is not None and (found := await store.find(work.zh)) is not None:
             return found
-        if http.elsewhere is not None:
+        headers = http.build_login_headers(work.url)
+        if http.elsewhere is not None and not headers:  # Credentials are never sent to workers.
             from lockwarden.core.http.elsewhere import AskedPackage
 
             asked = AskedPackage(url=work.url, zh=work.zh, size=work.size, retries=http.settings.package_retries)
@@ -79,6 +80,7 @@ async def package_evidence(
             store,
             on_bytes=on_bytes,
             on_answer=on_answer,
+            headers=headers,
             expected=work.zh,
             promised=wanted.__contains__ if keep else _nothing,
             promised_size=work.size,

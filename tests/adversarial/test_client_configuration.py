@@ -5,12 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from adversarial.attack import TRUSTED, Attack
+from adversarial.attack import BASE, TRUSTED, Attack
 from adversarial.parties import Parties
-from adversarial.scene import BOTH, Scene, entry
+from adversarial.scene import BOTH, Scene, entry, packages
 from builders.three_providers import HOST, MIRROR
 
 from lockwarden.demo.mirrors import Mirrored
+from lockwarden.demo.releases import Release
+from lockwarden.demo.world import Response
 
 
 @pytest.fixture
@@ -93,3 +95,56 @@ def test_changed_header_does_not_select_another_configuration(scene: Scene, part
     write(home / ".terraformrc", TRUSTED)
     write(scene.lock_file, read_with_terraform_header(scene))
     assert [source["id"] for source in attack.check(1).report["sources"]] == ["direct"]
+
+
+@pytest.mark.parametrize("source", ["direct", MIRROR])
+def test_netrc_login_is_sent_only_with_terraform_package_downloads(project: Scene, home: Path, source: str) -> None:
+    write(home / ".netrc", "default login me password pw")
+    project.check("--source", source, "--no-cache", *BOTH, expected=0)
+    assert list_authorizations(project) == set()
+    result = project.check("legacy", "--source", source, *BOTH, expected=0)
+    sent = {
+        (Path(request.path).suffix, request.authorization)
+        for request in project.server.journal.requests
+        if request.authorization
+    }
+    assert sent == {(".zip", "Basic bWU6cHc=")}
+    assert "bWU6cHc=" not in result.out + result.err
+
+
+def test_module_download_sends_netrc_login_but_not_to_a_redirect_target(scene: Scene, home: Path) -> None:
+    write(home / ".netrc", f"machine {HOST} login me password pw")
+    write(scene.folder / "main.tf", f'module "vpc" {{ source = "https://{HOST}/vpc.zip" }}\n')
+    redirect = Response(status=302, headers={"location": f"{MIRROR}vpc.zip"}, body=b"")
+    scene.server.serve(lambda host, *_: redirect if host == HOST else Response.of_bytes(b"archive"))
+    scene.run("modules", "--resolve")
+    sent = [(request.host, request.authorization or None) for request in scene.server.journal.requests]
+    assert sent == [(HOST, "Basic bWU6cHc="), ("mirror.example.test", None)]
+
+
+def test_base_ignores_the_default_netrc_entry(scene: Scene, parties: Parties, home: Path) -> None:
+    write(home / ".netrc", "default login me password pw")
+    Attack(scene, parties).check(1, *BASE, "--client", "terraform")
+    assert scene.asked(".zip")
+    assert list_authorizations(scene) == set()
+
+
+def test_netrc_in_the_repository_is_read_from_the_base(scene: Scene, parties: Parties) -> None:
+    attack = Attack(scene, parties)
+    login = f"machine {attack.honest.files_host} login me password pw"
+    attack.write("netrc", login)
+    assert "netrc" in attack.refused(NETRC="netrc")
+    attack.on_main("netrc", login)
+    attack.write("netrc", f"{login}-changed")
+    attack.check(1, *BASE, "--client", "terraform")
+    assert list_authorizations(scene) == {"Basic bWU6cHc="}
+
+
+def test_namespace_with_underscore_passes_a_policy_saved_with_a_bom(scene: Scene, parties: Parties) -> None:
+    release = parties.sign(Release(address=f"{HOST}/my_org/widget", version="1.0.0", packages=packages("widget")))
+    scene.serve(release)
+    scene.lock(entry(release))
+    for namespace, code in (("my_org", 0), ("other_org", 1)):
+        policy = f'\ufeffrequire {{ # ours\r\n  providers = ["{HOST}/my_org/*"]\r\n  namespaces = ["{namespace}"]\r\n}}'
+        write(scene.folder / ".lockwarden.hcl", policy)
+        scene.check("--client", "terraform", *BOTH, expected=code)

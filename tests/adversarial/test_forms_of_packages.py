@@ -119,9 +119,10 @@ def test_packages_behind_a_password_of_netrc_are_open_to_terraform_alone(scene: 
         "NETRC": str(scene.folder.parent / "netrc"),
         "TF_CLI_CONFIG_FILE": str(scene.folder.parent / "mirror.tfrc"),
     }
-    done = scene.check(*LINUX, "--client", "terraform", expected=3)
+    done = scene.check(*LINUX, "--client", "opentofu", expected=3)
     (problem,) = done.provider("widget")["problems"]
-    assert "while Terraform shows what .netrc has for the host" in problem["hint"]
+    assert ".netrc" in problem["hint"]
+    scene.check(*LINUX, "--client", "terraform", expected=0)
     workspace = Workspace.make(scene.folder.parent / "workspace", scene.environment, {release.address: "1.0.0"})
     workspace.lock_file.write_bytes((scene.folder / NAME).read_bytes())
     assert "has been successfully initialized" in workspace.run("init")
