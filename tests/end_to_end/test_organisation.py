@@ -137,7 +137,7 @@ def test_a_run_that_finds_nothing_to_look_at_is_not_good_and_wrong_words_are_tol
     done = lockwarden.run("organisation", "--offline", "clones", folder=tmp_path, expected=2)
     assert done.out.startswith("No lock file was found: 1 repository, 0 lock files")
     (tmp_path / "empty.txt").write_text("# nothing\n")
-    (tmp_path / "bytes.txt").write_bytes(b"\xff\xfe")
+    (tmp_path / "bytes.txt").write_bytes(b"caf\xe9")
     (tmp_path / LOCK).write_text("")
     for words, sentence in (
         (("empty.txt",), "the list empty.txt names no repository"),
