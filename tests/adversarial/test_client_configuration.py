@@ -115,7 +115,7 @@ def test_netrc_login_is_sent_only_with_terraform_package_downloads(project: Scen
 def test_module_download_sends_netrc_login_but_not_to_a_redirect_target(scene: Scene, home: Path) -> None:
     write(home / ".netrc", f"machine {HOST} login me password pw")
     write(scene.folder / "main.tf", f'module "vpc" {{ source = "https://{HOST}/vpc.zip" }}\n')
-    redirect = Response(status=302, headers={"location": f"{MIRROR}vpc.zip"}, body=b"")
+    redirect = Response(status=302, headers=(("Location", f"{MIRROR}vpc.zip"),))
     scene.server.serve(lambda host, *_: redirect if host == HOST else Response.of_bytes(b"archive"))
     scene.run("modules", "--resolve")
     sent = [(request.host, request.authorization or None) for request in scene.server.journal.requests]

@@ -110,7 +110,7 @@ def with_plain_hashes(providers: tuple[LockedProvider, ...], hashes: frozenset[H
 
 def test_the_recording_is_whole() -> None:
     assert len(RECORDED["files"]) == 156
-    assert len(ACCEPTED) + len(REFUSED) == 312
+    assert len(ACCEPTED) + len(REFUSED) == 310  # Excludes UNDERSCORE for both clients.
     assert len(ACCEPTED) == 133
 
 
