@@ -6,6 +6,7 @@ that is named by its ID and a pattern that fits nothing.
 
 from __future__ import annotations
 
+import codecs
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from pathlib import Path
@@ -89,7 +90,7 @@ def read_policy(
         diagnostics=diagnostics,
     )
     try:
-        for block in read_blocks(data, _KINDS, diagnostics, limit=MAX_BYTES):
+        for block in read_blocks(data.removeprefix(codecs.BOM_UTF8), _KINDS, diagnostics, limit=MAX_BYTES):
             reader.take(block)
         others: tuple[OtherKey | TrustedIdentity, ...] = (*reader.others.keys, *reader.others.identities)
         complain_of_repetitions(reader.keys, reader.mirrors, reader.requirements, others, diagnostics)
@@ -264,7 +265,7 @@ def _host(text: str) -> str:
 
 def _namespace(text: str) -> str:
     try:
-        name = normalised_name(text)[1]
+        name = normalised_name(text, allow_underscores=True)[1]
     except DomainNameError as error:
         raise InputError(f"{shown_name(text)} is not a namespace: {error}", hint=_NAMESPACES) from error
     if any(wrong in each for wrong in (".", "--") for each in (text, name)):
