@@ -27,6 +27,7 @@ FILES: Final[Told] = (
     (".lockwarden/modules.hcl", "The module lock."),
     ("lockwarden-backfill.jsonl", "The journal of a backfill, in the current folder unless --journal names another."),
     (".tofurc, .terraformrc, *.tfrc, *.tfrc.json, credentials.tfrc.json", "The CLI configuration of the clients."),
+    (".netrc", "Passwords for Terraform provider downloads and HTTP modules."),
     ("~/.cache/lockwarden", "Packages and what is known of them, on Linux; “lockwarden cache” names the folder."),
     ("~/.local/state/lockwarden", "The key that signs what is known of packages, and the theme, on Linux."),
     ("~/.config/lockwarden/settings.toml", "Your settings, on Linux; “lockwarden settings --path” names the file."),
@@ -54,6 +55,7 @@ VARIABLES: Final[Told] = (
         "GITHUB_ACTIONS, GITEA_ACTIONS, GITLAB_CI, BUILDKITE, CIRCLECI, TF_BUILD",
         "That the log of a job shows colours.",
     ),
+    ("NETRC", "Path of the netrc file. Default: ~/.netrc."),
     (
         "TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG",
         "The CLI configuration of the clients, in place of the one in the home folder.",
