@@ -114,7 +114,11 @@ class Recorder:
 
     def error_record(self, error: SourceError) -> ErrorRecord:
         """An error as it is written."""
-        return ErrorRecord.of(error, without_places(error.message, self.roots), without_places(error.hint, self.roots))
+        return ErrorRecord.of(
+            error,
+            without_places(error.message, self.roots, error.server_message),
+            without_places(error.hint, self.roots),
+        )
 
     def package_record(self, place: str, outcome: KnownPackage | SourceError) -> PackageRecord:
         """What came of looking at a package, as it is written."""

@@ -15,6 +15,7 @@ from urllib.parse import parse_qsl
 
 import httpx
 
+from lockwarden.core.http.server_words import quoted
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.urls import resolved
 
@@ -29,7 +30,6 @@ _REFERENCE: Final = re.compile(r"(?=[^\s?#]*[./@])[^\s?#]*+(?:[?#]\S*)?\Z")
 _USER: Final = re.compile(r"(?<=://)[^/?#@\s]*@")
 _SECRET_NAME: Final = re.compile(r"sig|token|secret|pass|key|cred|auth|policy|session|code|jwt", re.IGNORECASE)
 _RANDOM: Final = re.compile(r"[A-Za-z0-9+/=_-]{20,}")
-_SERVERS_WORDS: Final = "; the server says “"
 _PATH: Final = re.compile(r"(?<![\w.:/~-])(?:[A-Za-z]:\\|~?/)[\w.~-][^\s“”\"',;()]*")
 A_PATH: Final = "(a local path)"
 
@@ -98,16 +98,18 @@ def reduced_reference(value: str, base: str, names: Mapping[str, str]) -> str:
     return head + mark + number
 
 
-def without_places(text: str, roots: Iterable[str]) -> str:
+def without_places(text: str, roots: Iterable[str], server_message: str = "") -> str:
     """An error's words without the paths of this machine.
 
-    `roots` are folders that are certainly of it. Other texts that look like absolute paths go, too. What a server said,
-    at the end of the words, stays.
+    `roots` are folders that are certainly of it. Other texts that look like absolute paths go, too. The quoted
+    `server_message` is left unchanged.
     """
-    own, sign, theirs = text.partition(_SERVERS_WORDS)
+    if server_message:
+        quotation, roots = quoted(server_message), tuple(roots)
+        return quotation.join(without_places(part, roots) for part in text.split(quotation))
     for root in sorted({each for each in roots if len(each) > 1}, key=len, reverse=True):
-        own = re.sub(r"(?<![\w.-])" + re.escape(root) + r"(?:/[^\s“”\"':;,]*)?", A_PATH, own)
-    return _PATH.sub(A_PATH, own) + sign + theirs
+        text = re.sub(r"(?<![\w.-])" + re.escape(root) + r"(?:/[^\s“”\"':;,]*)?", A_PATH, text)
+    return _PATH.sub(A_PATH, text)
 
 
 def secrets_in(url: str) -> Collection[str]:

@@ -15,6 +15,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited, Report
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceAnswer
 from lockwarden.core.review.evidence import Evidence
@@ -247,17 +248,20 @@ class _ReleaseAudit(Struct, dict=True):
         )
 
     def _finding(self, source: Source) -> SourceAnswer:
+        cause = Cause(code=ProblemCode.AUDIT_OUT_OF_TIME if self.out_of_time else ProblemCode.INCOMPLETE)
         release = self.opened.get(source.ref.id)
         if release is None:
             return SourceAnswer(
-                source=source.ref, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask
+                source=source.ref, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask, cause=cause
             )
         answer = release.source_answer()
         if answer.outcome is not Outcome.ANSWERED:
             return answer
         missing = self._wanted(source.ref.id) - {package.platform for package in answer.packages}
         unasked = tuple(
-            PackageFacts(platform=platform, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask)
+            PackageFacts(
+                platform=platform, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask, cause=cause
+            )
             for platform in sorted(missing, key=by_popularity)
         )
         return replace(answer, packages=(*answer.packages, *unasked))

@@ -10,6 +10,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.dispositions import HashDisposition, Summary, fold, summarize
 from lockwarden.core.evidence.observations import Basis, Document, Observation
 from lockwarden.core.evidence.recorded import RecordedEvidence
@@ -60,6 +61,10 @@ class Problem(Struct, frozen=True, kw_only=True):
     hint: str = ""
     source: str = ""
     """The source's id, or empty when the problem is of the entry itself."""
+    subject: str = ""
+    """Distinguishes problems of one entry that share a code, such as two missing platforms. Never prose."""
+    cause: Cause | None = None
+    """Set if the problem reports a source failure."""
 
 
 class Outcome(StrEnum):
@@ -93,6 +98,8 @@ class PackageFacts(Struct, frozen=True, kw_only=True):
     """Why there is no package, when there is none."""
     hint: str = ""
     """What may help to get it; empty when nothing is known to."""
+    cause: Cause | None = None
+    """Identifies the failure that `detail` describes."""
 
     @property
     def h1s(self) -> frozenset[Hash]:
@@ -164,6 +171,8 @@ class SourceAnswer(Struct, frozen=True, kw_only=True):
     """Why there is no answer, or what is not there; one sentence."""
     hint: str = ""
     """What may help to get one; empty when nothing is known to."""
+    cause: Cause | None = None
+    """Identifies the failure that `detail` describes."""
     ended_at: Stage | None = None
     """The request that failed, or that was answered with “not there”; None where none did."""
     unlisted: Unlisted | None = None

@@ -31,17 +31,17 @@ async def busy_server(
     said, status = "", reply.response.status_code
     with contextlib.suppress(TimeoutError):
         async with watch.running():
-            said = quoted(words_in(await some_body(reply, stage), secrets=secrets, status=status))
+            said = words_in(await some_body(reply, stage), secrets=secrets, status=status)
     asked = pause_asked(reply.response.headers, now)
     after = f" and asks to wait {asked:.0f} seconds" if asked else ""
     error = NoAnswerError(
-        f"{host_of(reply.url)} answered {status} {phrase(status)}".rstrip() + after + said,
+        f"{host_of(reply.url)} answered {status} {phrase(status)}".rstrip() + after + quoted(said),
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
         hint=_LIMITED
         if limits_requests(status, reply.response.headers)
         else "the server is overloaded or broken; try later",
-    )
+    ).with_response(status=status, host=host_of(reply.url), server_message=said)
     return Retry(error=error, after=None if asked is None else min(asked, LONGEST_WAIT))
 
 

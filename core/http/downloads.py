@@ -24,6 +24,7 @@ from lockwarden.core.store.packages_on_disk import StoredPackage
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.urls import host_of, readable
 
 _OK: Final = 200
 _NO_ACCESS: Final = frozenset({401, 403})
@@ -178,7 +179,10 @@ class _Transfer:
                 self._point = ResumePoint.of(stream) if self.may_resume else None
                 size = self.promised_size if stream.encoded else stream.declared_size
             else:
-                raise self.unsuccessful(msgspec.structs.replace(stream, said=await self._said(stream)), self.stage)
+                stream = msgspec.structs.replace(stream, said=await self._said(stream))
+                raise self.unsuccessful(stream, self.stage).with_response(
+                    status=stream.status, host=host_of(readable(self.url)), server_message=stream.said
+                )
             try:
                 declared = size if self.declared_size is None else self.declared_size
                 await arrival.add(stream.chunks, declared_size=declared, on_bytes=self.on_bytes)

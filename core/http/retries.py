@@ -52,7 +52,7 @@ class RetryBudget:
             f"{error.message} ({self.attempts} attempts)", stage=error.stage, hint=error.hint, code=error.code
         )
         final.__cause__ = error.__cause__
-        return final
+        return final.with_response(status=error.status, host=error.host, server_message=error.server_message)
 
 
 def may_pass(status: int) -> bool:

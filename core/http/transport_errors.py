@@ -35,17 +35,23 @@ class TransportFailure(Struct, frozen=True, kw_only=True):
     """Whether asking again can help."""
     answered: bool = False
     """Whether the server did answer, with something that cannot be used."""
+    host: str = ""
 
     def error(self, stage: Stage, cause: BaseException) -> SourceError:
         """The error to raise or to keep."""
         kind = BadAnswerError if self.answered else NoAnswerError
         error = kind(self.message, stage=stage, hint=self.hint, code=self.code)
+        error.host = self.host
         error.__cause__ = cause
         return error
 
 
 def explain_transport_error(error: Exception, *, host: str, in_body: bool) -> TransportFailure:
     """Tell what an exception of the transport means. `in_body` is whether the answer had already begun."""
+    return replace(_classify(error, host, in_body=in_body), host=host)
+
+
+def _classify(error: Exception, host: str, *, in_body: bool) -> TransportFailure:
     causes = list(_causes(error))
     for cause in causes:
         if isinstance(cause, ssl.SSLCertVerificationError):

@@ -163,4 +163,4 @@ def unsuccessful(document: HttpDocument, access: Access, *, stage: Stage) -> Sou
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
         hint="look whether the address is that of an OCI registry",
-    )
+    ).with_response(status=document.status)

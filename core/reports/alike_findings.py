@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from typing import Final
 
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.failures import Waiting, in_several_files
-from lockwarden.core.reports.findings import LocatedFinding, finding_message, findings_of_file, loudest_first
+from lockwarden.core.reports.findings import LocatedFinding, findings_of_file, loudest_first
 from lockwarden.core.reports.in_several_files import in_several
 from lockwarden.core.reports.markdown_tables import provider_row
 from lockwarden.core.reports.result import FileResult
+from lockwarden.core.reports.unanswered import collect_causes
 from lockwarden.core.reports.waiting import shared_problems
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -21,7 +22,7 @@ from lockwarden.core.values.severity import Severity
 
 GROUPED: Final = frozenset({ProblemCode.UNCHECKED, ProblemCode.INCOMPLETE})
 """What is told of whole groups under “Not checked”."""
-_Words = tuple[str, str, str, tuple[str, ...]]
+_Words = tuple[str, Hashable, tuple[str, ...]]
 
 
 class AlikeFindings(Struct, frozen=True):
@@ -56,13 +57,8 @@ class AlikeFindings(Struct, frozen=True):
 def own_findings(file: FileResult, failures: Iterable[Problem]) -> list[LocatedFinding]:
     """What is told of a file by itself, without the failures that several of its providers, or other files, met."""
     own = () if file.review is None else shared_problems(loudest_first(file.review))
-    shared = found_by_several((*own, *failures))
-    return [each for each in findings_of_file(file) if (each.finding.code, each.finding.message) not in shared]
-
-
-def found_by_several(shared: Iterable[Problem]) -> frozenset[tuple[ProblemCode, str]]:
-    """Code and sentence of each failure that several providers met."""
-    return frozenset((problem.code, finding_message(problem)) for problem in shared)
+    shared = collect_causes((*own, *failures))
+    return [each for each in findings_of_file(file) if each.finding.cause not in shared]
 
 
 def changed_providers(review: Review) -> list[ProviderReview]:
@@ -79,4 +75,4 @@ def stands_open(told: LocatedFinding) -> bool:
 def _words_of(told: LocatedFinding) -> _Words:
     """All that is said of it but for the line that it stands in, which each file has its own of."""
     release = "" if told.provider is None else f"{told.provider.address} {told.provider.entry.version}"
-    return told.finding.code, release, told.finding.message, told.finding.lines
+    return release, told.finding.key, told.finding.lines

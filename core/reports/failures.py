@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Final
 
 from msgspec import Struct
 
@@ -16,14 +15,14 @@ from lockwarden.core.reports.findings import Finding, LocatedFinding, finding_me
 from lockwarden.core.reports.in_several_files import named
 from lockwarden.core.reports.reason_lines import ranges
 from lockwarden.core.reports.result import FileResult
-from lockwarden.core.reports.waiting import failures_met, is_told, name_of, waiting
+from lockwarden.core.reports.unanswered import collect_causes
+from lockwarden.core.reports.waiting import failures_met, group_by_key, name_of, waiting
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.problem_codes import ProblemCode
 
 Waiting = tuple[FileResult, ProviderReview]
 """A provider of a file that waits for something."""
-_OPEN: Final = "? "
 
 
 class FindingsOnce(Struct, frozen=True, kw_only=True):
@@ -37,12 +36,15 @@ class FindingsOnce(Struct, frozen=True, kw_only=True):
 
 def failures_of(files: Iterable[FileResult]) -> Mapping[Problem, tuple[Waiting, ...]]:
     """The failures of sources that more than one provider met, or one provider in more than one file."""
-    found: defaultdict[Problem, list[Waiting]] = defaultdict(list)
-    for file in files:
-        for provider in () if file.review is None else file.review.providers:
-            for problem in failures_met(provider):
-                found[problem].append((file, provider))
-    return {problem: tuple(each) for problem, each in found.items() if len(each) > 1}
+    pairs = (
+        (problem, (file, provider))
+        for file in files
+        if file.review is not None
+        for provider in file.review.providers
+        for problem in failures_met(provider)
+    )
+    groups = group_by_key(pairs, lambda problem: problem.cause)
+    return {problem: tuple(affected) for problem, affected in groups.items() if len(affected) > 1}
 
 
 def in_several_files(files: Iterable[FileResult]) -> Mapping[Problem, tuple[Waiting, ...]]:
@@ -65,17 +67,19 @@ def findings_once(told: Sequence[LocatedFinding], files: Sequence[FileResult]) -
     failures = failures_of(files)
     if not failures:
         return FindingsOnce(told=tuple(told), waiting={})
+    by_cause = {problem.cause: problem for problem in failures}
     waits = {
-        (file.path, str(provider.address)): tuple(each for each in failures_met(provider) if each in failures)
+        (file.path, str(provider.address)): tuple(
+            by_cause[problem.cause] for problem in failures_met(provider) if problem.cause in by_cause
+        )
         for pairs in failures.values()
         for file, provider in pairs
     }
-    by_words = {(problem.code, finding_message(problem)): problem for problem in failures}
     kept: list[LocatedFinding | Problem] = []
     open_: defaultdict[tuple[str, str], list[int]] = defaultdict(list)
     for each in told:
         place = (each.file.path, "" if each.provider is None else str(each.provider.address))
-        problem = by_words.get((each.finding.code, each.finding.message))
+        problem = by_cause.get(each.finding.cause)
         if place in waits and problem in waits[place]:
             kept += [problem] if problem not in kept else []
         elif place in waits and _is_open_for(each.finding, waits[place]):
@@ -92,8 +96,8 @@ def _is_open_for(finding: Finding, problems: Sequence[Problem]) -> bool:
         return not finding.lines
     if finding.code != ProblemCode.UNCHECKED:
         return False
-    reasons = [finding.message, *(line.removeprefix(_OPEN) for line in finding.lines if line.startswith(_OPEN))]
-    return all(is_told(each, problems) for each in reasons)
+    causes = {reason.cause for reason in finding.reasons}
+    return bool(causes) and causes <= collect_causes(problems)
 
 
 def _of_failure(
@@ -112,14 +116,14 @@ def _of_failure(
             lines.append(
                 f"? {where}{name_of(one)}: {counted(len(places), 'hash', 'hashes')} unchecked, {_lines(places)}"
             )
-    message = finding_message(problem)
     found = Finding(
         code=problem.code,
         severity=problem.severity,
-        message=message,
+        message=finding_message(problem),
         lines=tuple(lines),
         line=provider.entry.line,
-        subject=message,
+        subject="" if problem.cause is None else problem.cause.id,
+        cause=problem.cause,
     )
     return LocatedFinding(file=file, provider=None, finding=found)
 

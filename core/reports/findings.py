@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
 
 from msgspec import Struct
 
 from lockwarden.core.approvals.model import Approval
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.reason_lines import reason_lines
 from lockwarden.core.reports.result import FileProblem, FileResult, RunResult
@@ -18,7 +20,7 @@ from lockwarden.core.review.open_codes import OPEN_CODES, OPEN_METADATA, OPEN_MO
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
-from lockwarden.core.review.sentences import Tone
+from lockwarden.core.review.sentences import Reason, Tone
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -61,6 +63,15 @@ class Finding(Struct, frozen=True, kw_only=True):
     """The hash that it is about, in full; empty when it is about no single one."""
     approval: Approval | None = None
     """The record that accepts it."""
+    cause: Cause | None = None
+    """Set if the finding reports a source failure."""
+    reasons: tuple[Reason, ...] = ()
+    """For a hash, the reasons that decide its verdict. `message` consists of the hash and the first one."""
+
+    @property
+    def key(self) -> Hashable:
+        """Equal for duplicates: failures with the same cause, or other findings that would print identically."""
+        return self.code, self.severity, self.subject, self.cause or self.message
 
     @property
     def is_change(self) -> bool:
@@ -179,9 +190,9 @@ def rank_of(finding: Finding) -> tuple[int, int]:
 
 
 def finding_message(problem: Problem | FileProblem) -> str:
-    """A problem's sentence with the source that it is of, unless it begins with that."""
+    """A problem's sentence with the source that it is of, unless it names the source already."""
     source = problem.source if isinstance(problem, Problem) else ""
-    told = not source or problem.message.startswith(f"{source} ")
+    told = not source or re.search(rf"(?<![\w./-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
     return problem.message if told else f"{problem.message} ({source})"
 
 
@@ -192,6 +203,7 @@ def _of_problem(problem: Problem | FileProblem, line: int | None = None) -> Find
         message=finding_message(problem),
         lines=(f"→ {problem.hint}",) if problem.hint else (),
         line=problem.line if isinstance(problem, FileProblem) else line,
+        cause=problem.cause if isinstance(problem, Problem) else None,
     )
 
 
@@ -219,7 +231,8 @@ def _of_row(row: HashRow, severity: Severity) -> Finding:
     """The hash with the reason that decided; the others follow, and that one again where it has evidence."""
     accepted = severity is Severity.NOTE
     deciding = {Tone.FOR} if accepted else {Tone.AGAINST, Tone.OPEN}
-    why = next((each for each in row.reasons if each.tone in deciding), None)
+    reasons = tuple(reason for reason in row.reasons if reason.tone in deciding)
+    why = reasons[0] if reasons else None
     return Finding(
         code=_VERDICTS[row.verdict],
         severity=severity,
@@ -227,13 +240,14 @@ def _of_row(row: HashRow, severity: Severity) -> Finding:
         lines=tuple(reason_lines(each for each in row.reasons if each is not why or each.evidence)),
         line=row.line,
         subject=row.hash.text,
+        reasons=reasons,
         approval=row.approval if accepted else None,
     )
 
 
 def _incomplete(provider: ProviderReview) -> Iterator[Finding]:
     """That something is open, where nothing else says so; and every question without an answer in any case."""
-    questions = tuple(unanswered(provider))
+    questions = tuple(request.text for request in unanswered(provider))
     told = provider.counts.get(Verdict.UNCHECKED) or any(
         each.code == ProblemCode.PLATFORM_UNCHECKED for each in provider.problems
     )

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.findings import LocatedFinding, findings_of_file, findings_of_run
 from lockwarden.core.reports.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.unanswered import collect_causes
 from lockwarden.core.reports.waiting import shared_problems
 from lockwarden.core.review.answers import Answer, answer_for
 from lockwarden.core.review.exit_codes import ExitCode, worst
@@ -134,7 +135,8 @@ def counts_in_words(review: Review) -> str:
     approved = sum(each.approved for each in review.providers if not each.waiting)
     counts = list(verdict_counts(review.counts, approved))
     shared = shared_problems(review.providers)
-    problems = [problem for each in review.providers for problem in each.problems if problem not in shared]
+    causes = collect_causes(shared)
+    problems = [problem for each in review.providers for problem in each.problems if problem.cause not in causes]
     problems += [*shared, *review.problems]
     counts += _problem_counts(problems)
     if not review.providers:

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.alike_findings import GROUPED, AlikeFindings, changed_providers, found_by_several
+from lockwarden.core.reports.alike_findings import GROUPED, AlikeFindings, changed_providers
 from lockwarden.core.reports.bounds import first_of
 from lockwarden.core.reports.change_lines import ABOUT_THE_FILE, base_name, file_change_lines
 from lockwarden.core.reports.configuration_lines import file_words, replaced_words, settings_words
@@ -31,8 +31,10 @@ from lockwarden.core.reports.meanings import meaning_of
 from lockwarden.core.reports.reason_lines import by_reasons, ranges
 from lockwarden.core.reports.result import FileResult, RunResult, UsedConfiguration
 from lockwarden.core.reports.standards_lines import by_standards
+from lockwarden.core.reports.unanswered import collect_causes
 from lockwarden.core.reports.waiting import (
     failures_met,
+    identify_reasons,
     open_hashes,
     open_lines,
     open_reasons,
@@ -130,15 +132,16 @@ def _unreadable(page: MarkdownPage, file: FileResult) -> None:
 def _details(page: MarkdownPage, file: FileResult, review: Review, alike: AlikeFindings) -> None:
     told = findings_of_file(file)
     providers = loudest_first(review)
-    shared = {each: waits for each, waits in shared_problems(providers).items() if each not in alike.failures}
-    by_several = found_by_several((*shared, *alike.failures))
+    reported = collect_causes(alike.failures)
+    shared = {problem: waits for problem, waits in shared_problems(providers).items() if problem.cause not in reported}
+    by_several = collect_causes((*shared, *alike.failures))
     loud = [each for each in told if each.finding.severity is Severity.ERROR]
     warn = [
         each
         for each in told
         if each.finding.severity is Severity.WARNING
         and each.finding.code not in GROUPED
-        and (each.finding.code, each.finding.message) not in by_several
+        and each.finding.cause not in by_several
     ]
     decisions = [[f"- {word} {code(hash_)} of {code(whose)}"] for word, hash_, whose in decided(review)]
     _titled(page, "Decided, and not in the lock file yet", decisions, Rank.LOUD)
@@ -246,17 +249,18 @@ def _not_checked(providers: Sequence[ProviderReview], told: Collection[Problem])
         count = f"{sum(len(each.rows) for each in groups)} hashes of {len(groups)} providers"
         yield [f"- ? {count}", *_below([*open_reasons(reasons, told), *open_hashes(groups)])]
     shared = shared_lines(providers)
-    for line, waits in shared.items():
-        yield [f"- ? {prose(line)}", *_below([waiting(waits)])]
+    for request, waits in shared.items():
+        yield [f"- ? {prose(request.text)}", *_below([waiting(waits)])]
+    reported = {*map(identify_reasons, common), *(request.key for request in shared)}
     for provider in providers:
         for reasons, rows in by_reasons(provider, lambda row: row.verdict is Verdict.UNCHECKED):
-            if reasons in common:
+            if identify_reasons(reasons) in reported:
                 continue
             lines = ranges(sorted(row.line for row in rows if row.line is not None))
             count = f"{len(rows)} hashes" if len(rows) > 1 else code(rows[0].hash.text)
             why = open_reasons(reasons, (*told, *failures_met(provider)))
             yield [f"- ? {count} of {_release(provider)}, line {lines}", *_below(why)]
-        own = (each for each in open_lines(provider) if each not in shared)
+        own = (request.text for request in open_lines(provider) if request.key not in reported)
         yield from ([f"- ? {_release(provider)}: {prose(each)}"] for each in own)
 
 

@@ -30,7 +30,8 @@ from lockwarden.core.reports.sarif_results import (
     result_json,
 )
 from lockwarden.core.reports.standards_lines import by_standards
-from lockwarden.core.reports.unanswered import unanswered
+from lockwarden.core.reports.unanswered import OpenRequest, unanswered
+from lockwarden.core.reports.waiting import group_by_key
 from lockwarden.core.review.exit_codes import ExitCode, in_words
 from lockwarden.core.review.module_review import placed
 from lockwarden.core.review.provider_review import ProviderReview
@@ -187,7 +188,7 @@ def _notifications(files: Iterable[FileResult]) -> list[Json]:
 
 def _of_files(files: Iterable[FileResult]) -> Iterator[Json]:
     """What could not be read or asked. A question that stayed open for several providers is told once, with these."""
-    waits: dict[str, list[Waiting]] = {}
+    waits: list[tuple[OpenRequest, Waiting]] = []
     for file in files:
         if file.unreadable:
             text = f"{file.path} cannot be read: {'; '.join(each.message for each in file.problems)}"
@@ -196,12 +197,11 @@ def _of_files(files: Iterable[FileResult]) -> Iterator[Json]:
         for provider in () if file.review is None else file.review.providers:
             if provider.waiting:
                 yield _notification("warning", f"{release_of(provider)}: the audit has not ended", [file.path])
-            for question in unanswered(provider, told=()):
-                waits.setdefault(question, []).append((file, provider))
-    for question, waiting in waits.items():
+            waits += [(request, (file, provider)) for request in unanswered(provider, told=())]
+    for request, waiting in group_by_key(waits, lambda request: request.key).items():
         releases = tuple(dict.fromkeys(release_of(provider) for _, provider in waiting))
         alone = len(releases) == 1
-        text = f"{releases[0]}: {question}" if alone else f"{question}; for {', '.join(releases)}"
+        text = f"{releases[0]}: {request.text}" if alone else f"{request.text}; for {', '.join(releases)}"
         yield _notification("warning", text, paths_of(waiting)[:MOST_NAMED])
 
 

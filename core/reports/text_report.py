@@ -6,10 +6,11 @@ terminal or in the log of a job: each line passes through `printed` on its way o
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final, TypeVar
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.bounds import bounded_text
 from lockwarden.core.reports.change_lines import ABOUT_THE_FILE, base_name, change_lines
@@ -23,8 +24,10 @@ from lockwarden.core.reports.in_several_files import changed_first, in_several, 
 from lockwarden.core.reports.reason_lines import by_reasons, reason_lines, row_line, unchecked_lines
 from lockwarden.core.reports.result import FileProblem, FileResult, RunResult
 from lockwarden.core.reports.standards_lines import standards_lines
+from lockwarden.core.reports.unanswered import collect_causes
 from lockwarden.core.reports.waiting import (
     failures_met,
+    identify_reasons,
     open_hashes,
     open_lines,
     open_reasons,
@@ -37,7 +40,6 @@ from lockwarden.core.review.other_signings import signings_of
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.sentences import Reason
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.printable import printed
@@ -157,7 +159,8 @@ def _sections(
     review: Review, problems: Iterable[FileProblem], failures: Collection[Problem], *, every_hash: bool
 ) -> Iterator[tuple[str, list[str]]]:
     providers = loudest_first(review)
-    shared = {each: waits for each, waits in shared_problems(providers).items() if each not in failures}
+    reported = collect_causes(failures)
+    shared = {problem: waits for problem, waits in shared_problems(providers).items() if problem.cause not in reported}
     told = (*shared, *failures)
     parts = {
         f"Changes against {base_name(review.standards.sides)}": [f"  {line}" for line in change_lines(review)],
@@ -166,7 +169,7 @@ def _sections(
             *_file_problems(problems),
             *(f"  {line}" for problem in _by_severity(_of_the_file(review)) for line in _problem(problem)),
             *_shared(shared),
-            *_per_provider(providers, partial(_problems, told)),
+            *_per_provider(providers, partial(_problems, collect_causes(told))),
         ],
         "Coverage": [*_per_provider(providers, partial(coverage_lines, review))],
         "Approved": [*_per_provider(providers, _approved)],
@@ -223,10 +226,10 @@ def _file_problems(problems: Iterable[FileProblem]) -> Iterator[str]:
             yield f"    → {problem.hint}"
 
 
-def _problems(shared: Collection[Problem], provider: ProviderReview) -> Iterator[str]:
+def _problems(shared: Collection[Cause], provider: ProviderReview) -> Iterator[str]:
     """All of them but the changes, which have a section of their own, and those that others share."""
-    told = {each.problem for each in provider.changes} | set(shared)
-    for problem in _by_severity(each for each in provider.problems if each not in told):
+    told = {each.problem for each in provider.changes}
+    for problem in _by_severity(each for each in provider.problems if each not in told and each.cause not in shared):
         yield from _problem(problem)
 
 
@@ -257,24 +260,20 @@ def _not_checked(providers: Sequence[ProviderReview], told: Collection[Problem])
         yield f"  ? {Verdict.UNCHECKED}: {sum(len(each.rows) for each in groups)} hashes of {len(groups)} providers"
         yield from (f"    {line}" for line in open_reasons(reasons, told))
         yield from (f"    {line}" for line in open_hashes(groups))
-    lines = shared_lines(providers)
-    for line, waits in lines.items():
-        yield f"  ? {line}"
+    requests = shared_lines(providers)
+    for request, waits in requests.items():
+        yield f"  ? {request.text}"
         yield f"    {waiting(waits)}"
-    yield from _per_provider(providers, partial(_incomplete, common, lines, told))
+    reported = {*map(identify_reasons, common), *(request.key for request in requests)}
+    yield from _per_provider(providers, partial(_incomplete, reported, told))
 
 
-def _incomplete(
-    common: Collection[tuple[Reason, ...]],
-    shared: Collection[str],
-    known: Collection[Problem],
-    provider: ProviderReview,
-) -> Iterator[str]:
+def _incomplete(reported: Collection[Hashable], known: Collection[Problem], provider: ProviderReview) -> Iterator[str]:
     for reasons, rows in by_reasons(provider, lambda row: row.verdict is Verdict.UNCHECKED):
-        if reasons not in common:
+        if identify_reasons(reasons) not in reported:
             yield from unchecked_lines(rows)
             yield from (f"  {line}" for line in open_reasons(reasons, (*known, *failures_met(provider))))
-    yield from (f"? {line}" for line in open_lines(provider) if line not in shared)
+    yield from (f"? {request.text}" for request in open_lines(provider) if request.key not in reported)
 
 
 def _additions(review: Review) -> Iterator[str]:

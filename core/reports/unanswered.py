@@ -2,31 +2,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
+from msgspec import Struct
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.sentences import Reason
 
 _SILENT: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
-def unanswered(provider: ProviderReview, *, told: Collection[str] | None = None) -> Iterator[str]:
-    """Every question that stayed without an answer, unless a sentence of `told` says why already.
+class OpenRequest(Struct, frozen=True):
+    """A request that failed or was not sent."""
 
-    By default `told` is what the provider's problems say.
-    """
-    told = [problem.message for problem in provider.problems] if told is None else told
+    key: Hashable
+    """Equal for requests to the same source and platform that have the same outcome and cause."""
+    text: str
+
+
+def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozenset[Cause]:
+    """Return the causes of the items that have one."""
+    return frozenset(item.cause for item in items if item.cause is not None)
+
+
+def unanswered(provider: ProviderReview, *, told: Collection[Cause] | None = None) -> Iterator[OpenRequest]:
+    """Yield the open requests, except those with a cause in `told` (by default, those of the provider's problems)."""
+    told = collect_causes(provider.problems) if told is None else told
     for answer in () if provider.audit is None else provider.audit.source_answers:
         yield from _of_source(answer, told)
 
 
-def _of_source(answer: SourceAnswer, told: Collection[str]) -> Iterator[str]:
-    questions = [(answer.source.id, answer.outcome, answer.detail)]
-    questions += [
-        (f"{answer.source.id}, package of {package.platform}", package.outcome, package.detail)
-        for package in answer.packages
-    ]
-    for question, outcome, detail in questions:
-        if outcome in _SILENT and not (detail and any(detail in message for message in told)):
-            yield f"{question}: {outcome}{f': {detail}' if detail else ''}"
+def _of_source(answer: SourceAnswer, told: Collection[Cause]) -> Iterator[OpenRequest]:
+    source = answer.source.id
+    results: tuple[SourceAnswer | PackageFacts, ...] = (answer, *answer.packages)
+    for result in results:
+        if result.outcome in _SILENT and result.cause not in told:
+            platform = result.platform if isinstance(result, PackageFacts) else None
+            name = source if platform is None else f"{source}, package of {platform}"
+            detail = f": {result.detail}" if result.detail else ""
+            yield OpenRequest((source, platform, result.outcome, result.cause), f"{name}: {result.outcome}{detail}")

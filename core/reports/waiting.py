@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Final
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from typing import TypeVar
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer
 from lockwarden.core.reports.reason_lines import by_reasons, ranges, reason_lines
-from lockwarden.core.reports.unanswered import unanswered
+from lockwarden.core.reports.unanswered import OpenRequest, collect_causes, unanswered
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.sentences import Reason, Tone
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.severity import Severity
 
-_OPEN_FOR: Final = (" did not answer: ", " could not be had: ")
+_Item = TypeVar("_Item")
+_Member = TypeVar("_Member")
 
 
 class OpenHashes(Struct, frozen=True):
@@ -27,53 +28,71 @@ class OpenHashes(Struct, frozen=True):
     rows: Sequence[HashRow]
 
 
+def group_by_key(
+    pairs: Iterable[tuple[_Item, _Member]], key: Callable[[_Item], Hashable]
+) -> dict[_Item, list[_Member]]:
+    """Group the members whose items have the same key. The first item represents its group."""
+    groups: dict[Hashable, tuple[_Item, list[_Member]]] = {}
+    for item, member in pairs:
+        groups.setdefault(key(item), (item, []))[1].append(member)
+    return dict(groups.values())
+
+
 def failures_met(provider: ProviderReview) -> tuple[Problem, ...]:
-    """The failures of sources that a provider met: of a silent source, and of one whose packages could not be had."""
-    answers = () if provider.audit is None else provider.audit.source_answers
-    return tuple(dict.fromkeys(problem for answer in answers for problem in _failures(answer)))
+    """Return one problem for each cause that made a source or a package unavailable."""
+    failures: dict[Cause | None, Problem] = {}
+    for answer in () if provider.audit is None else provider.audit.source_answers:
+        for problem in _failures(answer):
+            failures.setdefault(problem.cause, problem)
+    return tuple(failures.values())
 
 
 def _failures(answer: SourceAnswer) -> Iterable[Problem]:
     if answer.outcome is Outcome.NO_ANSWER:
-        return answer.problems
-    details = {each.detail for each in answer.packages if each.outcome is Outcome.NO_ANSWER and each.detail}
-    # An error says more than that something could not be had, and stays with its provider.
-    open_ = (problem for problem in answer.problems if problem.severity is Severity.WARNING)
-    return [problem for problem in open_ if any(problem.message.endswith(f": {each}") for each in details)]
+        return [problem for problem in answer.problems if problem.cause is not None]
+    causes = collect_causes(package for package in answer.packages if package.outcome is Outcome.NO_ANSWER)
+    # An error means more than an unavailable package, so it stays with its provider.
+    causes -= collect_causes(problem for problem in answer.problems if problem.severity is Severity.ERROR)
+    return [problem for problem in answer.problems if problem.cause in causes]
 
 
 def shared_problems(providers: Iterable[ProviderReview]) -> Mapping[Problem, tuple[ProviderReview, ...]]:
-    """The failures of sources that several providers met in the same words, as those of a host that is not there."""
-    found: defaultdict[Problem, list[ProviderReview]] = defaultdict(list)
-    for provider in providers:
-        for problem in failures_met(provider):
-            found[problem].append(provider)
-    return {problem: tuple(each) for problem, each in found.items() if len(each) > 1}
+    """Return one problem for each cause that affects several providers, such as an unreachable host."""
+    pairs = ((problem, provider) for provider in providers for problem in failures_met(provider))
+    groups = group_by_key(pairs, lambda problem: problem.cause)
+    return {problem: tuple(affected) for problem, affected in groups.items() if len(affected) > 1}
+
+
+def identify_reasons(reasons: Iterable[Reason]) -> Hashable:
+    """Return a key that compares failures by cause, and other reasons by value."""
+    return tuple(
+        reason if reason.cause is None else (reason.kind, reason.source, reason.platform, reason.cause)
+        for reason in reasons
+    )
 
 
 def shared_reasons(providers: Iterable[ProviderReview]) -> Mapping[tuple[Reason, ...], tuple[OpenHashes, ...]]:
-    """The unchecked hashes of several providers that are open for the very same reasons."""
-    found: defaultdict[tuple[Reason, ...], list[OpenHashes]] = defaultdict(list)
-    for provider in providers:
-        for reasons, rows in by_reasons(provider, lambda row: row.verdict is Verdict.UNCHECKED):
-            found[reasons].append(OpenHashes(provider, rows))
-    return {reasons: tuple(each) for reasons, each in found.items() if len(each) > 1}
+    """Group the hashes of several providers that are unchecked for the same reasons."""
+    pairs = (
+        (reasons, OpenHashes(provider, rows))
+        for provider in providers
+        for reasons, rows in by_reasons(provider, lambda row: row.verdict is Verdict.UNCHECKED)
+    )
+    groups = group_by_key(pairs, identify_reasons)
+    return {reasons: tuple(hashes) for reasons, hashes in groups.items() if len(hashes) > 1}
 
 
-def open_lines(provider: ProviderReview) -> tuple[str, ...]:
-    """Its questions without an answer that neither its problems tell of nor the reasons of its unchecked hashes."""
-    told = [problem.message for problem in provider.problems]
-    told += [each.text for row in provider.rows if row.verdict is Verdict.UNCHECKED for each in row.reasons]
-    return tuple(unanswered(provider, told=told))
+def open_lines(provider: ProviderReview) -> tuple[OpenRequest, ...]:
+    """Return the open requests whose cause is not already reported by a problem or an unchecked hash."""
+    reasons = (reason for row in provider.rows if row.verdict is Verdict.UNCHECKED for reason in row.reasons)
+    return tuple(unanswered(provider, told=collect_causes(provider.problems) | collect_causes(reasons)))
 
 
-def shared_lines(providers: Iterable[ProviderReview]) -> Mapping[str, tuple[ProviderReview, ...]]:
-    """Those that are the same for several providers, as of a mirror that nobody asked."""
-    found: defaultdict[str, list[ProviderReview]] = defaultdict(list)
-    for provider in providers:
-        for line in open_lines(provider):
-            found[line].append(provider)
-    return {line: tuple(each) for line, each in found.items() if len(each) > 1}
+def shared_lines(providers: Iterable[ProviderReview]) -> Mapping[OpenRequest, tuple[ProviderReview, ...]]:
+    """Group the open requests that several providers share, such as those to a mirror that was not queried."""
+    pairs = ((request, provider) for provider in providers for request in open_lines(provider))
+    groups = group_by_key(pairs, lambda request: request.key)
+    return {request: tuple(affected) for request, affected in groups.items() if len(affected) > 1}
 
 
 def waiting(providers: Sequence[ProviderReview]) -> str:
@@ -93,22 +112,15 @@ def open_hashes(groups: Sequence[OpenHashes]) -> Iterator[str]:
 def open_reasons(reasons: Iterable[Reason], told: Collection[Problem]) -> Iterator[str]:
     """The reasons as lines; where problems told all of them already they are not told again, nor their hints."""
     every = tuple(reasons)
-    if not all(is_told(reason.text, told) for reason in every if reason.tone is not Tone.ADVICE):
+    causes = {reason.cause for reason in every if reason.tone is not Tone.ADVICE}
+    if not causes <= collect_causes(told):
         yield from reason_lines(every)
         return
-    hints = {problem.hint for problem in told}
-    known = [reason for reason in every if reason.tone is Tone.ADVICE and reason.text not in hints]
-    yield from reason_lines(known)
-    if not known:
+    hints = [reason for reason in every if reason.tone is Tone.ADVICE]
+    if hints and not causes <= collect_causes(problem for problem in told if problem.hint):
+        yield from reason_lines(hints)
+    else:
         yield "? see the problems"
-
-
-def is_told(text: str, told: Collection[Problem]) -> bool:
-    """Whether a sentence says no more than that a source did not answer, or a package could not be had, for a reason
-    that a problem told.
-    """
-    details = [detail for mark in _OPEN_FOR if (detail := text.partition(mark)[2])]
-    return any(problem.message.endswith(f": {detail}") for problem in told for detail in details)
 
 
 def name_of(provider: ProviderReview) -> str:

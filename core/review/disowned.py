@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import HashList
 from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
 from lockwarden.core.values.hashes import Hash
 
 
@@ -36,6 +36,7 @@ def why_disowned(hash_: Hash, evidence: Evidence) -> Reason:
     ]
     signers = sorted({f"signed by {signer[-16:]}" for each in lists for signer in each.signers})
     return Reason(
+        kind=ReasonKind.NOT_IN_SIGNED_LIST,
         tone=Tone.AGAINST,
         text=f"{evidence.origin_name} lists {count} {hash_.scheme} hashes for {evidence.release}, all signed, "
         "and this is not one of them",

@@ -28,6 +28,7 @@ from lockwarden.core.evidence.observations import (
     SignedBy,
 )
 from lockwarden.core.evidence.source_answers import Audit, HashList, Outcome, SourceAnswer
+from lockwarden.core.review.sentences import Reason, ReasonKind, make_open_reason
 from lockwarden.core.review.unsettled import open_at_mirror
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.hashes import H1, ZH, Hash
@@ -275,11 +276,11 @@ class Evidence(Struct, frozen=True, dict=True):
         return any(answer.outcome is Outcome.ANSWERED for answer in self.vouching_mirrors)
 
     @cached_property
-    def open_at_mirrors(self) -> tuple[str, ...]:
+    def open_at_mirrors(self) -> tuple[Reason, ...]:
         """What is open at the mirrors that vouch in the origin's place; sentences."""
         return (
             *(question for answer in self.vouching_mirrors for question in open_at_mirror(answer)),
-            *self.unasked_mirrors,
+            *(make_open_reason(ReasonKind.SOURCE_NOT_CONFIGURED, text) for text in self.unasked_mirrors),
         )
 
     def platforms_of(self, hash_: Hash) -> frozenset[Platform]:

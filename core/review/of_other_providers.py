@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
@@ -24,7 +24,9 @@ from lockwarden.core.values.versions import Version
 _NAMED: Final = 2
 """Releases that are named, where several have the same package."""
 _ADVICE: Final = Reason(
-    tone=Tone.ADVICE, text="drop it: a client would accept the other provider's package in place of this one's"
+    kind=ReasonKind.HINT,
+    tone=Tone.ADVICE,
+    text="drop it: a client would accept the other provider's package in place of this one's",
 )
 _Owner = tuple[ProviderAddress, Version]
 
@@ -77,9 +79,9 @@ def _with_owners(row: HashRow, owners: Iterable[_Owner]) -> HashRow:
     if any(each.text == text for each in row.reasons):
         return row
     if not row.objects:
-        return replace(row, reasons=(*row.reasons, Reason(tone=Tone.NOTE, text=text)))
+        return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_PROVIDER, tone=Tone.NOTE, text=text)))
     kept = tuple(each for each in row.reasons if each.tone is not Tone.ADVICE)
-    return replace(row, reasons=(Reason(tone=Tone.AGAINST, text=text), *kept, _ADVICE))
+    return replace(row, reasons=(Reason(kind=ReasonKind.OTHER_PROVIDER, tone=Tone.AGAINST, text=text), *kept, _ADVICE))
 
 
 def _named(owners: Iterable[_Owner]) -> str:

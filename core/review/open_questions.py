@@ -8,6 +8,7 @@ from typing import Final, assert_never
 from lockwarden.core.evidence.observations import Basis
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer
 from lockwarden.core.review.evidence import Evidence
+from lockwarden.core.review.sentences import Reason, ReasonKind, make_open_reason
 from lockwarden.core.review.unsettled import hopeless, not_heard, open_at_mirror, open_packages, unsettled
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.hints import join_hints
@@ -17,17 +18,19 @@ _NAMED: Final = 3
 """Platforms that are named, where more are meant by “every”."""
 
 
-def open_questions(hash_: Hash, evidence: Evidence) -> tuple[str, ...]:
-    """What could still vouch for the hash but was not asked or did not answer; sentences, likeliest first."""
+def open_questions(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
+    """What could still vouch for the hash but was not asked or did not answer, likeliest first."""
     return tuple(_open_questions(hash_, evidence))
 
 
-def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[str]:
+def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
     yield from evidence.open_at_mirrors
     origin = evidence.origin
     if origin is None:
         if not evidence.mirror_answered:
-            yield f"the origin registry {evidence.origin_name} is not among the sources"
+            yield make_open_reason(
+                ReasonKind.SOURCE_NOT_CONFIGURED, f"the origin registry {evidence.origin_name} is not among the sources"
+            )
         return
     match origin.outcome:
         case Outcome.NO_ANSWER | Outcome.NOT_ASKED:
@@ -38,9 +41,15 @@ def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[str]:
             if hash_.scheme == ZH:
                 yield from _without_archive(evidence)
             if _nobody_has_it(evidence):
-                yield f"no package of {evidence.release} was there to be hashed: {origin.detail}"
+                yield make_open_reason(
+                    ReasonKind.RELEASE_NOT_FOUND,
+                    f"no package of {evidence.release} was there to be hashed: {origin.detail}",
+                )
             elif evidence.may_be_hidden:
-                yield f"{evidence.origin_name} does not show which packages {evidence.release} has: {origin.detail}"
+                yield make_open_reason(
+                    ReasonKind.PLATFORMS_UNKNOWN,
+                    f"{evidence.origin_name} does not show which packages {evidence.release} has: {origin.detail}",
+                )
         case Outcome.ANSWERED if hash_.scheme == ZH:
             yield from _open_in_list(evidence)
         case Outcome.ANSWERED:
@@ -49,19 +58,28 @@ def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[str]:
             assert_never(origin.outcome)
 
 
-def _open_in_list(evidence: Evidence) -> Iterator[str]:
+def _open_in_list(evidence: Evidence) -> Iterator[Reason]:
     if evidence.zh_list is None:
-        yield f"the list of zh hashes of {evidence.origin_name} cannot be used"
+        yield make_open_reason(
+            ReasonKind.CHECKSUMS_UNUSABLE, f"the list of zh hashes of {evidence.origin_name} cannot be used"
+        )
     elif not evidence.zh_list.complete:
-        yield f"the lists of {evidence.origin_name} do not cover every platform of the release"
+        yield make_open_reason(
+            ReasonKind.CHECKSUMS_INCOMPLETE,
+            f"the lists of {evidence.origin_name} do not cover every platform of the release",
+        )
 
 
-def _without_archive(evidence: Evidence) -> Iterator[str]:
+def _without_archive(evidence: Evidence) -> Iterator[Reason]:
     """Packages that lie unpacked at the mirrors that count: whatever the `zh` of their archives is, nobody can say."""
     for answer in (*evidence.vouching_mirrors, *_others(evidence)):
         for package in answer.packages:
             if package.outcome is Outcome.ANSWERED and package.basis is Basis.DIRECTORY:
-                yield f"{answer.source.id} has the package of {package.platform} unpacked, and a folder has no zh"
+                yield make_open_reason(
+                    ReasonKind.PACKAGE_UNPACKED,
+                    f"{answer.source.id} has the package of {package.platform} unpacked, and a folder has no zh",
+                    platform=package.platform,
+                )
 
 
 def _beyond_hope(evidence: Evidence) -> frozenset[Platform]:

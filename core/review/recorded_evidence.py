@@ -28,7 +28,7 @@ from lockwarden.core.evidence.source_answers import (
     SourceRef,
 )
 from lockwarden.core.policy.model import OtherKey, Policy
-from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
@@ -157,4 +157,6 @@ def resting_on(recorded: RecordedEvidence, counted: Collection[Observation]) -> 
     """What a verdict rests on that a bundle told, where `counted` are the observations that count."""
     signed = any(isinstance(each, SignedBy | OtherSignature) for each in counted)
     again = "; its signature was verified again here" if signed else ""
-    return Reason(tone=Tone.NOTE, text=f"recorded on {recorded.when}, by {recorded.maker}{again}")
+    return Reason(
+        kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded on {recorded.when}, by {recorded.maker}{again}"
+    )

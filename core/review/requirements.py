@@ -203,6 +203,7 @@ def _schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[
         if not any(each.scheme == scheme and each.usable for each in entry.hash_set):
             yield Problem(
                 code=ProblemCode.SCHEME_REQUIRED,
+                subject=scheme,
                 severity=Severity.ERROR,
                 message=f"the entry for {entry.address} has no usable {scheme} hash, which {requirement.rule} requires",
                 hint=Hint("“lockwarden lock” adds what the sources can vouch for", Action.LOCK_HASHES),
@@ -222,10 +223,12 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
             }
             if known & entry.hash_set:
                 continue
+            subject = f"{scheme}:{platform}"
             what = f"{scheme} hash of {platform}" if scheme else f"hash of {platform}"
             if known:
                 yield Problem(
                     code=ProblemCode.PLATFORM_REQUIRED,
+                    subject=subject,
                     severity=Severity.ERROR,
                     message=f"no {what} is locked, which {requirement.rule} requires",
                     hint=Hint(
@@ -235,6 +238,7 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
             elif absent:
                 yield Problem(
                     code=ProblemCode.PLATFORM_REQUIRED,
+                    subject=str(platform),
                     severity=Severity.ERROR,
                     message=f"{evidence.origin_name} has no {platform} package of {evidence.release}, which"
                     f" {requirement.rule} requires",
@@ -243,6 +247,7 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
             elif not any(each.scheme in schemes and _unchecked(each, evidence) for each in entry.hash_set):
                 yield Problem(
                     code=ProblemCode.PLATFORM_UNCHECKED,
+                    subject=subject,
                     severity=Severity.WARNING,
                     message=f"it is not known whether the {what} is locked, which {requirement.rule} requires",
                     hint=_to_know(platform, evidence),

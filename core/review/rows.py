@@ -21,7 +21,7 @@ from lockwarden.core.review.changes import comparable
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.review.locked_elsewhere import ONE_IS_RIGHT, LockedElsewhere, alarming
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
-from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
 from lockwarden.core.review.standards import NO_STANDARDS, Standards
 from lockwarden.core.review.verdicts import Verdict, judge_locked, judge_unlocked
 from lockwarden.core.values.hashes import H1, ZH, Hash
@@ -30,7 +30,7 @@ from lockwarden.core.values.signature_schemes import Signer
 
 NOT_A_PACKAGE = "not a package"
 UNKNOWN_PLATFORM = "unknown"
-_WAITING = Reason(tone=Tone.OPEN, text="the audit of this provider has not ended yet")
+_WAITING = Reason(kind=ReasonKind.AUDIT_PENDING, tone=Tone.OPEN, text="the audit of this provider has not ended yet")
 
 
 class Moved(StrEnum):
@@ -153,11 +153,11 @@ def _of_another_version(row: HashRow, foreign: Mapping[Hash, LockedElsewhere]) -
     alarmed = alarming(foreign)
     if not alarmed or (row.hash not in alarmed and not way.undecided):
         text = f"also of {way.version}, {way.how}: it may be of a file that both releases have"
-        return replace(row, reasons=(*row.reasons, Reason(tone=Tone.NOTE, text=text)))
+        return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.NOTE, text=text)))
     place = f"{way.version}, {way.how}"
     text = f"also of {place}: {ONE_IS_RIGHT}" if way.undecided else f"belongs to {place}"
-    belongs = Reason(tone=Tone.AGAINST, text=text)
-    advice = Reason(tone=Tone.ADVICE, text=way.remedy)
+    belongs = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
+    advice = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=way.remedy)
     kept = tuple(each for each in row.reasons if each.tone is not Tone.ADVICE)
     return replace(row, reasons=(belongs, *kept, advice))
 
@@ -171,23 +171,36 @@ def _held_against(
     expired = standards.expired_approval(entry, row.hash, row.platforms) if row.locked else None
     if approval is not None and row.verdict is Verdict.DISOWNED:
         text = f"the approval of {approval.by} does not count: what the origin disowns is never accepted"
-        reasons = (*reasons, Reason(tone=Tone.NOTE, text=text, evidence=(str(approval),)))
+        reasons = (
+            *reasons,
+            Reason(kind=ReasonKind.APPROVAL_OVERRULED, tone=Tone.NOTE, text=text, evidence=(str(approval),)),
+        )
     elif approval is not None:
         text = f"approved by {approval.by} on {approval.at:%Y-%m-%d}, until {approval.ends}: {approval.reason}"
         advised = (each for each in reasons if each.tone is not Tone.ADVICE)
-        reasons = (Reason(tone=Tone.FOR, text=text, evidence=(str(approval),)), *_signed(approval), *advised)
+        reasons = (
+            Reason(kind=ReasonKind.APPROVED, tone=Tone.FOR, text=text, evidence=(str(approval),)),
+            *_signed(approval),
+            *advised,
+        )
     elif expired is not None:
         over = f"held until {expired.ends} and no longer counts"
         if expired.is_to_come(standards.today):
             over = f"claims to be made on {expired.at:%Y-%m-%d}, which is still to come, and does not count"
         text = f"the approval of {expired.by} {over}"
-        reasons = (*reasons, Reason(tone=Tone.NOTE, text=text, evidence=(str(expired),)))
+        reasons = (
+            *reasons,
+            Reason(kind=ReasonKind.APPROVAL_NOT_CURRENT, tone=Tone.NOTE, text=text, evidence=(str(expired),)),
+        )
     elif (proposed := standards.proposed_approval(entry, row.hash, row.platforms)) is not None and row.locked:
         text = f"the approval of {proposed.by} comes with this change and does not count before the base has it"
-        reasons = (*reasons, Reason(tone=Tone.NOTE, text=text, evidence=(str(proposed),)))
+        reasons = (
+            *reasons,
+            Reason(kind=ReasonKind.APPROVAL_PROPOSED, tone=Tone.NOTE, text=text, evidence=(str(proposed),)),
+        )
     if moved is not None:
         text = f"{moved} in this change: {_where_it_was(row.hash, entry, standards, moved)}"
-        reasons = (*reasons, Reason(tone=Tone.NOTE, text=text))
+        reasons = (*reasons, Reason(kind=ReasonKind.CHANGED, tone=Tone.NOTE, text=text))
     disposition = _with_signer(row.disposition, approval)
     return replace(row, reasons=reasons, moved=moved, approval=approval, disposition=disposition)
 
@@ -216,7 +229,7 @@ def _signed(approval: Approval) -> Iterator[Reason]:
     found = approval.signature
     if found is not None:
         text = f"the approval is signed by {found.who}, {found.scheme}, serial {found.serial}"
-        yield Reason(tone=Tone.FOR, text=text, evidence=found.rules)
+        yield Reason(kind=ReasonKind.APPROVAL_SIGNED, tone=Tone.FOR, text=text, evidence=found.rules)
 
 
 def _row(hash_: Hash, line: int | None, evidence: Evidence, recorded: str) -> HashRow:

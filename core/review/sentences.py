@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
 from typing import assert_never
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import (
     Basis,
     ComputedLocally,
@@ -21,6 +22,7 @@ from lockwarden.core.evidence.observations import (
 )
 from lockwarden.core.evidence.seen_signatures import signature_evidence, signature_in_words
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signing_keys import SignatureState
 
 
@@ -34,15 +36,71 @@ class Tone(StrEnum):
     ADVICE = "advice"
 
 
+class ReasonKind(Enum):
+    """What a reason states. Code and rule tests use this instead of the text."""
+
+    # Evidence and context
+    OBSERVATION = auto()
+    FROM_BUNDLE = auto()
+    MALFORMED_HASH = auto()
+    NOT_IN_SIGNED_LIST = auto()
+    NO_EVIDENCE = auto()
+    OTHER_VERSION = auto()
+    OTHER_PROVIDER = auto()
+    CHANGED = auto()
+    HINT = auto()
+    OTHER = auto()
+
+    # Why a hash is unchecked
+    SOURCE_NOT_CONFIGURED = auto()
+    SOURCE_NOT_QUERIED = auto()
+    SOURCE_FAILED = auto()
+    RELEASE_NOT_FOUND = auto()
+    PLATFORMS_UNKNOWN = auto()
+    CHECKSUMS_UNUSABLE = auto()
+    CHECKSUMS_INCOMPLETE = auto()
+    PACKAGE_NOT_DOWNLOADED = auto()
+    PACKAGE_FAILED = auto()
+    PACKAGE_UNUSABLE = auto()
+    PACKAGE_UNPACKED = auto()
+    AUDIT_PENDING = auto()
+
+    # Hashes that are not locked yet
+    CLIENT_WOULD_RECORD = auto()
+    TRUSTED_SIGNER = auto()
+    NOT_SELECTED = auto()
+    RESTRICTED = auto()
+
+    # Approvals
+    APPROVED = auto()
+    APPROVAL_SIGNED = auto()
+    APPROVAL_OVERRULED = auto()
+    APPROVAL_NOT_CURRENT = auto()
+    APPROVAL_PROPOSED = auto()
+
+
 class Reason(Struct, frozen=True, kw_only=True):
     """One sentence of a verdict, and the evidence behind it."""
 
+    kind: ReasonKind = ReasonKind.OTHER
     tone: Tone
     text: str
     evidence: tuple[str, ...] = ()
+    source: str = ""
+    """The name of the source that gave no result, if that is the reason."""
+    platform: Platform | None = None
+    """The platform whose package is unchecked, if that is the reason."""
+    cause: Cause | None = None
 
     def __str__(self) -> str:
         return self.text
+
+
+def make_open_reason(
+    kind: ReasonKind, text: str, *, source: str = "", platform: Platform | None = None, cause: Cause | None = None
+) -> Reason:
+    """Create a reason why a hash is still unchecked."""
+    return Reason(kind=kind, tone=Tone.OPEN, text=text, source=source, platform=platform, cause=cause)
 
 
 def fingerprint_groups(fingerprint: str) -> str:
@@ -60,7 +118,9 @@ def describe(hash_: Hash, observation: Observation, *, counts: bool, contradicti
     text, evidence = _tell(hash_, observation)
     if rule:
         text = f"{text}; {rule} {_trusts(observation)}"
-    return Reason(tone=tone, text=f"{text}; but {doubt}" if doubt else text, evidence=evidence)
+    return Reason(
+        kind=ReasonKind.OBSERVATION, tone=tone, text=f"{text}; but {doubt}" if doubt else text, evidence=evidence
+    )
 
 
 def _trusts(observation: Observation) -> str:

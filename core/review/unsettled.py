@@ -6,35 +6,51 @@ from collections.abc import Iterator
 
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceAnswer
+from lockwarden.core.review.sentences import Reason, ReasonKind, make_open_reason
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import Platform, by_popularity
 
 
-def open_at_mirror(answer: SourceAnswer) -> Iterator[str]:
-    """What is open at a mirror; sentences. Nothing is at one that answered that it does not have the release."""
+def open_at_mirror(answer: SourceAnswer) -> Iterator[Reason]:
+    """What is open at a mirror. Nothing is at one that answered that it does not have the release."""
     if answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
         yield not_heard(answer.source.id, answer)
     elif answer.outcome is Outcome.ANSWERED:
         yield from unsettled(answer)
 
 
-def not_heard(name: str, answer: SourceAnswer) -> str:
-    """That a source was not asked, or did not answer, and why; a sentence."""
+def not_heard(name: str, answer: SourceAnswer) -> Reason:
+    """That a source was not asked, or did not answer, and why."""
     what = "was not asked" if answer.outcome is Outcome.NOT_ASKED else "did not answer"
-    return f"{name} {what}: {answer.detail}" if answer.detail else f"{name} {what}"
+    kind = ReasonKind.SOURCE_NOT_QUERIED if answer.outcome is Outcome.NOT_ASKED else ReasonKind.SOURCE_FAILED
+    text = f"{name} {what}: {answer.detail}" if answer.detail else f"{name} {what}"
+    return make_open_reason(kind, text, source=name, cause=answer.cause)
 
 
-def unsettled(answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset()) -> Iterator[str]:
-    """Why the open packages are open; sentences."""
+def unsettled(answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset()) -> Iterator[Reason]:
+    """Why the open packages are open."""
     if answer.platforms is None:
-        yield f"{answer.source.id} does not say which platforms the release has"
+        yield make_open_reason(
+            ReasonKind.PLATFORMS_UNKNOWN, f"{answer.source.id} does not say which platforms the release has"
+        )
     for platform, package in open_packages(answer, hopeless):
         if package is None or package.outcome is Outcome.NOT_ASKED:
-            yield f"the package of {platform} was not downloaded"
+            yield make_open_reason(
+                ReasonKind.PACKAGE_NOT_DOWNLOADED, f"the package of {platform} was not downloaded", platform=platform
+            )
         elif package.outcome is Outcome.ANSWERED:
-            yield f"the package of {platform} cannot be used: {package.detail or package.client_refusal}"
+            yield make_open_reason(
+                ReasonKind.PACKAGE_UNUSABLE,
+                f"the package of {platform} cannot be used: {package.detail or package.client_refusal}",
+                platform=platform,
+            )
         else:
-            yield f"the package of {platform} could not be had: {package.detail}"
+            yield make_open_reason(
+                ReasonKind.PACKAGE_FAILED,
+                f"the package of {platform} could not be had: {package.detail}",
+                platform=platform,
+                cause=package.cause,
+            )
 
 
 def open_packages(

@@ -17,7 +17,7 @@ from lockwarden.core.review.disowned import is_disowned, why_disowned
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.review.open_questions import open_questions, what_settles
 from lockwarden.core.review.recorded_evidence import resting_on
-from lockwarden.core.review.sentences import Reason, Tone, describe
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone, describe
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
 
 
@@ -67,10 +67,9 @@ def _judged_locked(hash_: Hash, evidence: Evidence) -> Judgement:
         )
     questions = open_questions(hash_, evidence)
     if questions:
-        opened = tuple(Reason(tone=Tone.OPEN, text=question) for question in questions)
-        settle = Reason(tone=Tone.ADVICE, text=what_settles(hash_, evidence))
-        return Judgement(verdict=Verdict.UNCHECKED, reasons=(*told, *opened, settle))
-    nobody = Reason(tone=Tone.AGAINST, text=_nobody(hash_, evidence))
+        settle = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=what_settles(hash_, evidence))
+        return Judgement(verdict=Verdict.UNCHECKED, reasons=(*told, *questions, settle))
+    nobody = Reason(kind=ReasonKind.NO_EVIDENCE, tone=Tone.AGAINST, text=_nobody(hash_, evidence))
     return Judgement(verdict=Verdict.UNEXPLAINED, reasons=(nobody, *told, _advice(hash_, evidence)))
 
 
@@ -87,10 +86,14 @@ def _never_matches(hash_: Hash, evidence: Evidence) -> Judgement:
     """Of a scheme that the clients know, nothing is left to check. Another may be a newer client's."""
     known = hash_.scheme in PREFERRED_SCHEMES
     advice = "drop it" if known else "drop it unless a newer client is meant to read it"
-    flaw = Reason(tone=Tone.AGAINST if known else Tone.OPEN, text=hash_.flaw)
+    flaw = Reason(kind=ReasonKind.MALFORMED_HASH, tone=Tone.AGAINST if known else Tone.OPEN, text=hash_.flaw)
     return Judgement(
         verdict=Verdict.UNEXPLAINED if known else Verdict.UNCHECKED,
-        reasons=(flaw, *_told(hash_, evidence), Reason(tone=Tone.ADVICE, text=f"it protects nothing; {advice}")),
+        reasons=(
+            flaw,
+            *_told(hash_, evidence),
+            Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=f"it protects nothing; {advice}"),
+        ),
     )
 
 
@@ -107,21 +110,40 @@ def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgemen
     objection = _objection(hash_, evidence)
     if recorded and not objection:
         return Judgement(
-            verdict=Verdict.NEW, reasons=(Reason(tone=Tone.FOR, text=f"a client would record it: {recorded}"), *told)
+            verdict=Verdict.NEW,
+            reasons=(
+                Reason(
+                    kind=ReasonKind.CLIENT_WOULD_RECORD, tone=Tone.FOR, text=f"a client would record it: {recorded}"
+                ),
+                *told,
+            ),
         )
     if recorded:
         return Judgement(
             verdict=Verdict.OFFERED,
-            reasons=(Reason(tone=Tone.AGAINST, text=f"a client would record it, but {objection}"), *told),
+            reasons=(
+                Reason(
+                    kind=ReasonKind.CLIENT_WOULD_RECORD,
+                    tone=Tone.AGAINST,
+                    text=f"a client would record it, but {objection}",
+                ),
+                *told,
+            ),
         )
     signature = None if objection else evidence.signed_beyond_the_client(hash_)
     if signature is not None:
         seen = signature.signature
         text = f"{seen.rule} names the signer, {seen.signer.name}; no client would record it by this signature"
-        return Judgement(verdict=Verdict.NEW, reasons=(Reason(tone=Tone.FOR, text=text), *told), beyond_the_client=True)
+        return Judgement(
+            verdict=Verdict.NEW,
+            reasons=(Reason(kind=ReasonKind.TRUSTED_SIGNER, tone=Tone.FOR, text=text), *told),
+            beyond_the_client=True,
+        )
     why = objection or "the selection rule does not record it: nothing that the client trusts stands behind it here"
     tone = Tone.AGAINST if objection else Tone.NOTE
-    return Judgement(verdict=Verdict.OFFERED, reasons=(Reason(tone=tone, text=why), *told))
+    return Judgement(
+        verdict=Verdict.OFFERED, reasons=(Reason(kind=ReasonKind.NOT_SELECTED, tone=tone, text=why), *told)
+    )
 
 
 def _told(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
@@ -204,4 +226,4 @@ def _advice(hash_: Hash, evidence: Evidence) -> Reason:
         text = f"drop it, or ask who runs {', '.join(mirrors)} why the package differs from the origin's"
     else:
         text = "drop it, unless you know where it came from: a client would accept the package it stands for"
-    return Reason(tone=Tone.ADVICE, text=text)
+    return Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=text)

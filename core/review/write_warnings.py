@@ -32,8 +32,6 @@ from lockwarden.core.values.severity import Severity
 
 _WORKS: Final = frozenset({Installability.WORKS, Installability.NEEDS_WRITING, Installability.ANYTHING})
 _LIKELY: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
-_NAMING: Final = frozenset({ProblemCode.SCHEME_REQUIRED, ProblemCode.PLATFORM_REQUIRED, ProblemCode.PLATFORM_UNCHECKED})
-"""Each such message names one thing that is missing, and no number that a change would make another one."""
 _TOLD_ALREADY: Final = frozenset({ProblemCode.ACCEPTS_ANY_PACKAGE, ProblemCode.CHANGE_PROTECTION_REMOVED})
 """What an entry without protection has beside the warning that says so."""
 
@@ -135,11 +133,11 @@ def _of_packages(provider: ProviderReview) -> Iterator[HashRow]:
 
 def _worse(was: ProviderReview, now: ProviderReview) -> Iterator[Problem]:
     """Errors, and requirements that are open, which the entry has as decided and has not as it is locked."""
-    codes, messages = ({each.code for each in was.problems}, {each.message for each in was.problems})
-    for each in now.problems:
-        counts = each.severity is Severity.ERROR or each.code is ProblemCode.PLATFORM_UNCHECKED
-        if counts and each.message not in messages and (each.code in _NAMING or each.code not in codes):
-            yield each
+    existing = {(problem.code, problem.subject) for problem in was.problems}
+    for problem in now.problems:
+        blocking = problem.severity is Severity.ERROR or problem.code is ProblemCode.PLATFORM_UNCHECKED
+        if blocking and (problem.code, problem.subject) not in existing:
+            yield problem
 
 
 def _failing(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Consequence, str]]:

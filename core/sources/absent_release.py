@@ -6,12 +6,14 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer, SourceRef, Unlisted
+from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import NotThereError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.versions import Version
 
 _NOTHING: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 
@@ -27,6 +29,7 @@ class AbsentRelease:
         problems: tuple[Problem, ...] = (),
         *,
         hint: str = "",
+        cause: Cause | None = None,
         ended_at: Stage | None = None,
         unlisted: Unlisted | None = None,
         packages: tuple[PackageFacts, ...] = (),
@@ -36,6 +39,7 @@ class AbsentRelease:
             outcome=outcome,
             detail=detail,
             hint=hint,
+            cause=cause,
             problems=problems,
             ended_at=ended_at,
             unlisted=unlisted,
@@ -49,6 +53,8 @@ class AbsentRelease:
         error: SourceError,
         problems: tuple[Problem, ...] = (),
         *,
+        address: ProviderAddress,
+        version: Version,
         unlisted: Unlisted | None = None,
         packages: tuple[PackageFacts, ...] = (),
     ) -> AbsentRelease:
@@ -66,19 +72,24 @@ class AbsentRelease:
                 ended_at=error.stage,
                 unlisted=unlisted,
             )
-        why = _of_itself(source, error.message)
+        host = address.hostname.ascii if source.is_origin else ""
+        cause = Cause.from_error(error, source=source.id, subject=f"{address} {version}", default_host=host)
+        # The error already names its host, so do not repeat a source with the same name.
+        name = "the source" if error.host == source.id else source.id
         problem = Problem(
-            code=error.code or ProblemCode.SOURCE_FAILED,
+            code=cause.code,
             severity=Severity.WARNING,
-            message=f"{source.id} could not be asked ({error.stage}): {why}",
+            message=f"{name} could not be asked ({error.stage}): {error.message}",
             hint=error.hint,
             source=source.id,
+            cause=cause,
         )
         return cls(
             source,
             Outcome.NO_ANSWER,
-            why,
+            error.message,
             (*problems, problem),
+            cause=cause,
             hint=error.hint,
             ended_at=error.stage,
             packages=packages,
@@ -100,9 +111,3 @@ class AbsentRelease:
     def source_answer(self) -> SourceAnswer:
         """Why there is nothing."""
         return self._finding
-
-
-def _of_itself(source: SourceRef, message: str) -> str:
-    """What went wrong, as it follows the name of the source: a sentence that begins with that goes on with “it”."""
-    rest = message.removeprefix(f"{source.id} ")
-    return message if rest == message else f"it {rest}"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef
 from lockwarden.core.sources.absent_release import AbsentRelease
@@ -12,6 +13,7 @@ from lockwarden.core.sources.port import OpenRelease
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.versions import Version
 
 _WHY: Final = "with --offline, nobody is asked over the network"
@@ -36,4 +38,6 @@ class OfflineSource:
         report: Report,  # noqa: ARG002 - the port's
     ) -> OpenRelease:
         """A release of which nothing is known."""
-        return AbsentRelease(self.ref, Outcome.NOT_ASKED, self._why, hint=self._hint)
+        return AbsentRelease(
+            self.ref, Outcome.NOT_ASKED, self._why, hint=self._hint, cause=Cause(code=ProblemCode.OFFLINE)
+        )

@@ -40,7 +40,7 @@ Messages never hold secrets: user information and queries are cut from URLs befo
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Self
 
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -208,6 +208,15 @@ class SourceError(LockwardenError):
         self.stage = stage
         self.code = code
         """What a problem that tells of it has as its code; None where none ever does."""
+        self.host = ""
+        self.status: int | None = None
+        self.server_message = ""
+        """The server's own error text, which `message` quotes."""
+
+    def with_response(self, *, status: int | None, host: str = "", server_message: str = "") -> Self:
+        """Attach the details of the HTTP response that caused this error, and return the error."""
+        self.host, self.status, self.server_message = host, status, server_message
+        return self
 
 
 OWN_REFUSALS: Final = frozenset(

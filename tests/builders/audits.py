@@ -7,6 +7,7 @@ import hashlib
 from collections.abc import Iterable
 from datetime import UTC, datetime
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import (
     Basis,
     ComputedLocally,
@@ -32,6 +33,7 @@ from lockwarden.core.evidence.source_answers import (
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.signature_schemes import (
     EvidenceState,
     SignatureScheme,
@@ -158,6 +160,7 @@ def seen_signature(
         document=INDEX,
         state=state,
         detail=detail,
+        cause=make_cause(detail) if detail else None,
         signed_at=signed_at,
         claims=claims,
         found_at="tag sha256-1111.sig",
@@ -174,6 +177,11 @@ def signed_otherwise(
 ) -> OtherSignature:
     """The source's index leads to the hash, and somebody signed the index by another scheme than GPG."""
     return OtherSignature(source=source.id, platform=platform, refused=refused, signature=signature or seen_signature())
+
+
+def make_cause(detail: str) -> Cause:
+    """Return the cause that `package` and `answer` attach to a failure with this detail."""
+    return Cause(code=ProblemCode.SOURCE_FAILED, subject=detail)
 
 
 def package(
@@ -198,6 +206,7 @@ def package(
         promised=frozenset(promised),
         client_refusal=client_refusal,
         detail=detail,
+        cause=make_cause(detail) if detail else None,
         hint=hint,
     )
 
@@ -235,6 +244,7 @@ def answer(
         source=source,
         outcome=outcome,
         detail=detail,
+        cause=make_cause(detail) if detail else None,
         hint=hint,
         observations=observations,
         packages=tuple(packages),

@@ -70,7 +70,8 @@ def test_a_source_with_the_name_of_its_host_is_named_once(
     busy_for("index.json", three_providers, https_server)
     (tmp_path / ".terraform.lock.hcl").write_text("\n".join(map(entry, ("one", "two"))))
     done = lockwarden.run("check", "--source", MIRROR, folder=tmp_path, expected=3)
-    assert "  warning: mirror.example.test could not be asked (mirror index): it answered 503 Service Un" in done.out
+    (warning,) = (line for line in done.out.splitlines() if line.startswith("  warning: "))
+    assert warning.count("mirror.example.test") == 1
     assert "answered 503 Service Unavailable\n" in done.out
     assert done.out.startswith(".terraform.lock.hcl: Not everything was checked: 2 unchecked, 1 warning\n")
 

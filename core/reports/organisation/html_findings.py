@@ -91,9 +91,10 @@ def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
     finding = shared.finding
     severity = finding.severity
     weight = badge(SEVERITY_SIGNS[severity], severity.value, _SEVERITY_TONES[severity])
-    subject = finding.subject if shared.message.startswith(f"{finding.subject}: ") else ""
-    told = foreign(shared.message.removeprefix(subject))
-    message = element("p", foreign_code(subject), told) if subject else element("p", told)
+    if shared.subject and finding.reasons:
+        message = element("p", foreign_code(shared.subject), foreign(f": {finding.reasons[0].text}"))
+    else:
+        message = element("p", foreign(shared.message))
     return Row(
         cells=(
             Cell(content=weight, sort=str(list(Severity).index(severity))),

@@ -158,14 +158,13 @@ class SharedFindingJson(Struct, frozen=True, kw_only=True):
     def of(cls, shared: SharedFinding) -> Self:
         """One finding."""
         finding = shared.finding
-        alone = shared.message == finding.message
         return cls(
             code=finding.code,
             severity=finding.severity,
             name=finding.name,
             address=None if shared.address is None else str(shared.address),
             version=None if shared.version is None else str(shared.version),
-            hash=finding.subject if alone else "",
+            hash=shared.subject,
             message=shared.message,
             lines=list(finding.lines),
             approval=None if finding.approval is None else ApprovalJson.of(finding.approval),

@@ -11,6 +11,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.findings import Finding, file_findings, provider_findings, rank_of
 from lockwarden.core.reports.organisation.result import OrganisationResult
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.sentences import Reason
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -37,6 +38,8 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     version: Version | None
     message: str
     where: tuple[Where, ...]
+    subject: str
+    """The subject of the finding, or empty if `message` summarizes unchecked hashes."""
 
     @property
     def labels(self) -> tuple[str, ...]:
@@ -80,7 +83,7 @@ class _Told(Struct, frozen=True, kw_only=True):
     key: Hashable
     finding: Finding
     entry: LockedProvider | None
-    reasons: tuple[tuple[str, str], ...] = ()
+    reasons: tuple[tuple[str, Reason], ...] = ()
     """The hashes that were not checked, each with why."""
 
 
@@ -107,7 +110,7 @@ def _of_entry(provider: ProviderReview) -> Iterator[_Told]:
         else:
             yield _Told(key=_key(entry, finding), finding=finding, entry=entry)
     if unchecked:
-        reasons = tuple((each.subject, each.message.partition(": ")[2]) for each in unchecked)
+        reasons = tuple((finding.subject, finding.reasons[0]) for finding in unchecked)
         yield _Told(
             key=(entry.address, entry.version, ProblemCode.UNCHECKED),
             finding=unchecked[0],
@@ -123,7 +126,7 @@ class _Collected:
         self._first = told
         self._taken: set[int] = set()
         self._where: dict[Where, None] = {}
-        self._reasons: dict[str, str] = {}
+        self._reasons: dict[str, Reason] = {}
 
     def add(self, told: _Told, where: Where) -> None:
         self._where.setdefault(where)
@@ -143,6 +146,7 @@ class _Collected:
             address=None if entry is None else entry.address,
             version=None if entry is None else entry.version,
             message=message,
+            subject="" if self._reasons else self._first.finding.subject,
             where=tuple(self._where),
         )
 
@@ -154,7 +158,7 @@ def _counts(finding: Finding) -> bool:
 def _key(entry: LockedProvider | None, finding: Finding) -> Hashable:
     """What makes two findings one."""
     release = None if entry is None else (entry.address, entry.version)
-    return release, finding.code, finding.severity, finding.subject, finding.message
+    return release, finding.key
 
 
 def _line(told: _Told, provider: ProviderReview) -> int | None:
@@ -167,4 +171,4 @@ def _line(told: _Told, provider: ProviderReview) -> int | None:
 
 def _order(shared: SharedFinding) -> tuple[object, ...]:
     address = () if shared.address is None else shared.address.sort_key
-    return (rank_of(shared.finding), -len(shared.labels), address, shared.message)
+    return (rank_of(shared.finding), -len(shared.labels), address, shared.finding.code, shared.subject)

@@ -41,7 +41,9 @@ class LocalFolder:
         try:
             found = await self._found.get(address, lambda: asyncio.to_thread(self._search, address))
         except SourceError as error:
-            return AbsentRelease.of_error(self._source, error, self._in_its_place(error))
+            return AbsentRelease.of_error(
+                self._source, error, self._in_its_place(error), address=address, version=version
+            )
         problems = layout_problems(found, version, self._reading.base, self._source)
         packages = found.of_version(version)
         if not packages:

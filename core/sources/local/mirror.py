@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceKind, SourceRef
 from lockwarden.core.sources.local.folder import LocalFolder
@@ -96,16 +97,19 @@ def _examined(package: LocalPackage, stored: KnownPackage, *, source: SourceRef,
 
 def _unread(package: LocalPackage, error: SourceError, source: SourceRef) -> ExaminedFolder:
     unread = isinstance(error, NoAnswerError)
+    cause = Cause(code=error.code or ProblemCode.PACKAGE_FAILED, source=source.id, subject=str(package.path))
     return ExaminedFolder(
         package=PackageFacts(
             platform=package.platform,
             outcome=Outcome.NO_ANSWER if unread else Outcome.ANSWERED,
             location=str(package.path),
             detail=error.message,
+            cause=cause,
         ),
         problems=(
             Problem(
-                code=error.code or ProblemCode.PACKAGE_FAILED,
+                code=cause.code,
+                cause=cause,
                 severity=Severity.WARNING,
                 message=f"the {package.platform} package in {source.id} cannot be used: {error.message}",
                 hint=error.hint,

@@ -14,6 +14,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, Observation
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer, SourceRef
@@ -134,6 +135,7 @@ def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -
         ArchiveFault.CHANGED,
         ArchiveFault.STOPPED,
     }
+    cause = Cause(code=package_code(error.code), source=source.id, subject=str(package.path))
     refusal = "" if unread or error.code in _OUR_LIMITS else f"its content cannot be hashed: {error.message}"
     return ExaminedFolder(
         package=PackageFacts(
@@ -143,10 +145,12 @@ def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -
             basis=Basis.DIRECTORY,
             client_refusal=refusal,
             detail=error.message,
+            cause=cause,
         ),
         problems=(
             Problem(
-                code=package_code(error.code),
+                code=cause.code,
+                cause=cause,
                 severity=Severity.WARNING,
                 message=f"the {package.platform} package in {source.id} cannot be hashed: {error.message}",
                 hint=error.hint or "look at what lies there; a package is a folder of plain files",

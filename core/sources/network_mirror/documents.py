@@ -140,7 +140,8 @@ class MirrorDocuments:
         url = redacted(document.url)
         if document.status != 200:
             said = f"{document.status} {phrase(document.status)}".rstrip() + quoted(document.said)
-            raise NoAnswerError(f"{url} answered {said}", stage=stage, code=ProblemCode.HTTP_STATUS, hint=_HINT)
+            error = NoAnswerError(f"{url} answered {said}", stage=stage, code=ProblemCode.HTTP_STATUS, hint=_HINT)
+            raise error.with_response(status=document.status)
         if document.media_type == _JSON:
             return document.body
         if document.media_type == "text/html" or looks_like_html(document.body):

@@ -12,6 +12,7 @@ from functools import cached_property, partial
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation, ReportedByTrustedMirror
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer, SourceRef
@@ -112,12 +113,15 @@ class MirrorRelease:
         # Even a 404 is no answer: the mirror lists the package, so it is not known to be absent from the release.
         problem = Problem(
             code=error.code or ProblemCode.PACKAGE_FAILED,
+            cause=Cause.from_error(error, source=self.source.id, subject=f"{self.address} {self.version} {platform}"),
             severity=Severity.WARNING,
             message=f"the {platform} package that {self.source.id} lists could not be had: {error.message}",
             hint=error.hint,
             source=self.source.id,
         )
-        facts = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, hint=error.hint)
+        facts = PackageFacts(
+            platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, hint=error.hint, cause=problem.cause
+        )
         return _Checked(package=facts, problems=(problem,))
 
     def _judge(self, archive: MirrorArchive, platform: Platform, fetched: Fetched) -> _Checked:

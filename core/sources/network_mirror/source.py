@@ -78,7 +78,14 @@ class NetworkMirrorSource:
             listed = await self._documents.archives(address, version)
         except SourceError as error:
             unlisted = await self._unlisted(error, address, version)
-            return AbsentRelease.of_error(self.ref, error, (*problems, *self._misdirection(error)), unlisted=unlisted)
+            return AbsentRelease.of_error(
+                self.ref,
+                error,
+                (*problems, *self._misdirection(error)),
+                unlisted=unlisted,
+                address=address,
+                version=version,
+            )
         document = listed.document
         return MirrorRelease(
             source=self.ref,

@@ -16,6 +16,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef
 from lockwarden.core.oci.blobs import Blobs
@@ -162,7 +163,9 @@ class ImagePackages:
             self._check_platform(labelled, platform)
             layers = await self._layers(labelled, progress)
         except SourceError as error:
-            return self._failed(replace(known, package=_no_answer(platform)), error.message, error.code, error.hint)
+            cause = Cause.from_error(error, source=self.source.id, subject=entries[0].digest)
+            package = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, cause=cause)
+            return self._failed(replace(known, package=package), error.message, error.code, error.hint)
         try:
             facts = await _inspected(layers)
         except ArchiveError as error:
@@ -249,6 +252,7 @@ class ImagePackages:
             severity=Severity.ERROR if code in _CHANGED_ON_THE_WAY else Severity.WARNING,
             message=f"the {platform} package of {self.source.id} cannot be hashed: {message}",
             hint=hint or _HINT,
+            cause=known.package.cause,
             source=self.source.id,
         )
         package = replace(known.package, detail=message)
@@ -264,10 +268,6 @@ async def _inspected(layers: list[Layer]) -> TreeFacts:
         return await asyncio.to_thread(inspect_layers, layers, stop=stop.is_set)
     finally:
         stop.set()
-
-
-def _no_answer(platform: Platform) -> PackageFacts:
-    return PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER)
 
 
 def _described(platform: Platform, labelled: LabelledImage) -> ExaminedManifest:

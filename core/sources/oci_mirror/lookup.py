@@ -251,10 +251,12 @@ class Lookup:
     def failed(self, error: SourceError) -> OpenRelease:
         """The release of which only the failure is known, and how far the way to it was found."""
         chain = replace(self.chain, credentials=self.access.credentials)
-        absent = AbsentRelease.of_error(self.source, error, tuple(self.problems))
+        absent = AbsentRelease.of_error(
+            self.source, error, tuple(self.problems), address=self.address, version=self.version
+        )
         answer = replace(absent.source_answer(), chains=(chain,))
         if error.code == ProblemCode.OCI_WRONG_KIND:
-            answer = replace(answer, problems=(*self.problems, self._wrong_kind(error)))
+            answer = replace(answer, problems=(*self.problems, replace(self._wrong_kind(error), cause=answer.cause)))
         return _FailedRelease(answer)
 
     def _wrong_kind(self, error: SourceError) -> Problem:

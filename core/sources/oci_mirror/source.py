@@ -57,7 +57,7 @@ class OciMirrorSource:
         try:
             repository = self._repository(address)
         except SourceError as error:
-            return AbsentRelease.of_error(self.ref, error)
+            return AbsentRelease.of_error(self.ref, error, address=address, version=version)
         lookup = Lookup(
             source=self.ref,
             address=address,

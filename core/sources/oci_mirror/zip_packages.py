@@ -11,6 +11,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, Document, Observation
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef
 from lockwarden.core.oci.blobs import Blob, Blobs
@@ -96,7 +97,12 @@ class ZipPackages:
         problems = tuple(self._target_problems(target))
         facts = PackageFacts(platform=target.platform, outcome=Outcome.NOT_ASKED)
         if target.error is not None:
-            facts = replace(facts, outcome=Outcome.NO_ANSWER, detail=target.error.message)
+            facts = replace(
+                facts,
+                outcome=Outcome.NO_ANSWER,
+                detail=target.error.message,
+                cause=self._identify(target.error, target.manifest_digest),
+            )
         elif target.refusal:
             facts = replace(facts, outcome=Outcome.ANSWERED, detail=target.refusal)
         if facts.outcome is Outcome.ANSWERED:
@@ -110,6 +116,9 @@ class ZipPackages:
             problems=problems,
         )
 
+    def _identify(self, error: SourceError, manifest_digest: str) -> Cause:
+        return Cause.from_error(error, source=self.source.id, subject=manifest_digest)
+
     def _target_problems(self, target: _Target) -> Iterator[Problem]:
         if target.error is not None:
             yield Problem(
@@ -118,6 +127,7 @@ class ZipPackages:
                 message=f"the {target.platform} package that {self.source.id} names could not be had:"
                 f" {target.error.message}",
                 hint=target.error.hint,
+                cause=self._identify(target.error, target.manifest_digest),
                 source=self.source.id,
             )
         if target.refusal:
@@ -156,12 +166,13 @@ class ZipPackages:
         platform = known.package.platform
         problem = Problem(
             code=error.code or ProblemCode.PACKAGE_FAILED,
+            cause=self._identify(error, known.manifest_digest),
             severity=Severity.WARNING,
             message=f"the {platform} package that {self.source.id} names could not be had: {error.message}",
             hint=error.hint,
             source=self.source.id,
         )
-        facts = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message)
+        facts = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, cause=problem.cause)
         return replace(known, package=facts, problems=(*known.problems, problem))
 
     def _judged(self, known: ExaminedManifest, target: _Target, blob: Blob, digest: Digest) -> ExaminedManifest:

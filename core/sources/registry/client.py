@@ -266,7 +266,7 @@ def _status(document: HttpDocument, stage: Stage) -> SourceError:
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
         hint="ask who runs the registry, and whether a proxy or a filter on the way answers in its place",
-    )
+    ).with_response(status=document.status, host=host_of(readable(document.url)))
 
 
 def _malformed(what: str, error: BodyError, stage: Stage) -> SourceError:

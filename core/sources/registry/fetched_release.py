@@ -12,6 +12,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import Observation
 from lockwarden.core.evidence.source_answers import (
     DocumentSignature,
@@ -40,7 +41,7 @@ from lockwarden.core.sources.registry.sums_observations import (
 from lockwarden.core.sources.registry.sums_problems import sums_problems, unsigned_problems
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.errors import OWN_REFUSALS, BadAnswerError, NotThereError, SourceError
+from lockwarden.core.values.errors import OWN_REFUSALS, BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.platforms import Platform, by_popularity
@@ -267,10 +268,18 @@ class FetchedRelease(Struct, kw_only=True):
         """What is known of a package that could not be had: the first thing that went wrong on the way to it."""
         answer = self.answers[platform]
         if isinstance(answer, PlatformAnswer) and (refusal := answer_refusal(answer, self.settings)):
-            return PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, client_refusal=refusal, detail=refusal)
+            return PackageFacts(
+                platform=platform,
+                outcome=Outcome.NO_ANSWER,
+                client_refusal=refusal,
+                detail=refusal,
+                cause=self._identify_unusable(platform),
+            )
         if isinstance(answer, PlatformAnswer) and (other := answer.other_release or answer.other_file):
             detail = f"the registry answers with a file of {other[:80]}"
-            return PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, detail=detail)
+            return PackageFacts(
+                platform=platform, outcome=Outcome.NO_ANSWER, detail=detail, cause=self._identify_unusable(platform)
+            )
         steps = (answer, self.lists.get(platform), self.downloads.get(platform))
         error = next(step for step in steps if isinstance(step, SourceError))
         refused = isinstance(error, BadAnswerError) and error.code not in OWN_REFUSALS
@@ -280,8 +289,20 @@ class FetchedRelease(Struct, kw_only=True):
             outcome=Outcome.NOT_THERE if absent else Outcome.NO_ANSWER,
             client_refusal=error.message if refused else "",
             detail=error.message,
+            cause=self._identify(error, platform),
             hint=error.hint,
         )
+
+    def _identify(self, error: SourceError, platform: Platform) -> Cause:
+        subject = f"{self.address} {self.version}"
+        if error.stage in {Stage.METADATA, Stage.PACKAGE}:
+            subject += f" {platform}"
+        return Cause.from_error(error, source=self.ref.id, subject=subject, default_host=self.address.hostname.ascii)
+
+    def _identify_unusable(self, platform: Platform) -> Cause:
+        """Identify package metadata that was received but rules out a download."""
+        subject = f"{self.address} {self.version} {platform}"
+        return Cause(code=ProblemCode.PACKAGE_FAILED, source=self.ref.id, stage=Stage.METADATA, subject=subject)
 
     def _signatures(self) -> tuple[DocumentSignature, ...]:
         return tuple(each.signature for each in self.documents)
@@ -296,13 +317,18 @@ class FetchedRelease(Struct, kw_only=True):
         for platform in sorted(self.answers, key=by_popularity):
             answer = self.answers[platform]
             if isinstance(answer, PlatformAnswer):
-                yield from answer_problems(answer, self.settings, source=self.ref.id)
+                for problem in answer_problems(answer, self.settings, source=self.ref.id):
+                    unusable = problem.code in {ProblemCode.PROTOCOL_UNSUPPORTED, ProblemCode.ANSWER_FOR_OTHER_RELEASE}
+                    yield replace(problem, cause=self._identify_unusable(platform)) if unusable else problem
             elif isinstance(answer, NotThereError) and platform in (self.platforms or frozenset()):
                 yield self._named_in_vain(platform, answer)
-        failures = (each for each in _in_order(self.answers) if not isinstance(each, NotThereError))
-        for each in (*failures, *_in_order(self.lists), *_in_order(self.downloads)):
-            if isinstance(each, SourceError):
-                yield problem_of(each, source=self.ref.id)
+        answers = {
+            platform: answer for platform, answer in self.answers.items() if not isinstance(answer, NotThereError)
+        }
+        for results in (answers, self.lists, self.downloads):
+            for platform in sorted(results, key=by_popularity):
+                if isinstance(result := results[platform], SourceError):
+                    yield problem_of(result, self._identify(result, platform))
         for package in received:
             yield from package.problems()
 
@@ -321,7 +347,10 @@ class FetchedRelease(Struct, kw_only=True):
         )
 
     def _unique(self, problems: Sequence[Problem]) -> tuple[Problem, ...]:
-        return tuple(dict.fromkeys(problems))
+        unique: dict[object, Problem] = {}
+        for problem in problems:
+            unique.setdefault((problem.code, problem.cause or problem), problem)
+        return tuple(unique.values())
 
 
 def _in_order(known: Mapping[Platform, _T]) -> tuple[_T, ...]:
@@ -329,12 +358,13 @@ def _in_order(known: Mapping[Platform, _T]) -> tuple[_T, ...]:
     return tuple(known[platform] for platform in sorted(known, key=by_popularity))
 
 
-def problem_of(error: SourceError, *, source: str) -> Problem:
+def problem_of(error: SourceError, cause: Cause) -> Problem:
     """A failed request as a problem: a warning, since it says nothing about the lock file."""
     return Problem(
         code=error.code or ProblemCode.NO_ANSWER,
         severity=Severity.WARNING,
-        message=f"{source} could not be asked ({error.stage}): {error.message}",
+        message=f"{cause.source} could not be asked ({error.stage}): {error.message}",
         hint=error.hint,
-        source=source,
+        source=cause.source,
+        cause=cause,
     )

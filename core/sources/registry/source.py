@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Final
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import LookupStarted, Report
 from lockwarden.core.evidence.source_answers import DIRECT, Outcome, Problem, SourceKind, SourceRef
 from lockwarden.core.http.client import HttpClient
@@ -66,11 +67,18 @@ class RegistrySource:
         try:
             versions = await self._client.versions(address)
         except SourceError as error:
-            return AbsentRelease.of_error(self.ref, error)
+            return AbsentRelease.of_error(self.ref, error, address=address, version=version)
         problems = tuple(self._problems(versions, address))
         if version not in versions.versions:
             if unread := _invalid_versions(versions):
-                return AbsentRelease(self.ref, Outcome.NO_ANSWER, unread, problems, hint=_CORRECT_LIST)
+                return AbsentRelease(
+                    self.ref,
+                    Outcome.NO_ANSWER,
+                    unread,
+                    problems,
+                    hint=_CORRECT_LIST,
+                    cause=self._identify_invalid_list(address),
+                )
             withdrawn = _withdrawn(versions, address, version, source=self.ref.id)
             return AbsentRelease(
                 self.ref, Outcome.NOT_THERE, withdrawn.message, (*problems, withdrawn), hint=withdrawn.hint
@@ -89,13 +97,19 @@ class RegistrySource:
         failure = await release.read(platforms)
         if failure is None:
             return release
-        return AbsentRelease.of_error(self.ref, failure, problems, packages=known.denied(platforms))
+        return AbsentRelease.of_error(
+            self.ref, failure, problems, packages=known.denied(platforms), address=address, version=version
+        )
+
+    def _identify_invalid_list(self, address: ProviderAddress) -> Cause:
+        return Cause(code=ProblemCode.VERSIONS_INVALID, source=self.ref.id, subject=str(address))
 
     def _problems(self, versions: VersionsAnswer, address: ProviderAddress) -> Iterator[Problem]:
         host = address.hostname.display
         if refusal := _invalid_versions(versions):
             yield Problem(
                 code=ProblemCode.VERSIONS_INVALID,
+                cause=self._identify_invalid_list(address),
                 severity=Severity.WARNING,
                 message=f"the clients refuse {address}: {refusal}",
                 hint=_CORRECT_LIST,

@@ -89,7 +89,8 @@ def test_errors_lose_the_paths_of_the_machine_and_keep_what_servers_said() -> No
         "https://h.example.test/home/ann/x of file:(a local path)"
     )
     said = "https://h.example.test/v2/ answered 404; the server says “no /v2/x here”"
-    assert without_places(said, roots) == said
+    assert without_places(said, roots, "no /v2/x here") == said
+    assert without_places(f"{said} in /home/ann/x", roots, "no /v2/x here") == f"{said} in (a local path)"
 
 
 def test_secrets_are_known_by_their_values() -> None:

@@ -7,10 +7,11 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 import pytest
-from builders.audits import LINUX, MIRROR, ORIGIN, answer, audit, h1, origin_with, package, zh
+from builders.audits import LINUX, MIRROR, ORIGIN, answer, audit, h1, make_cause, origin_with, package, zh
 from builders.run_results import locked, review_of, run_of
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer
 from lockwarden.core.reports.failures import findings_once
 from lockwarden.core.reports.findings import Finding, LocatedFinding
@@ -19,6 +20,7 @@ from lockwarden.core.reports.markdown import markdown_report
 from lockwarden.core.reports.result import RunResult
 from lockwarden.core.reports.sarif import sarif_report
 from lockwarden.core.reports.text_report import text_report
+from lockwarden.core.review.sentences import ReasonKind, make_open_reason
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -33,6 +35,7 @@ PROBLEM = Problem(
     message=f"direct could not be asked (service discovery): {WHY}",
     hint=HINT,
     source="direct",
+    cause=make_cause(WHY),
 )
 
 
@@ -143,21 +146,22 @@ def test_sarif_keeps_what_one_provider_alone_met() -> None:
 
 
 @pytest.mark.parametrize(
-    ("message", "lines", "kept"),
+    ("causes", "kept"),
     [
-        (f"zh:x: direct did not answer: {WHY}", (f"→ {HINT}",), False),
-        (f"zh:x: direct did not answer: {WHY}", ("? 3 packages were not looked at",), True),
-        ("zh:x: direct did not answer: it timed out", (), True),
-        ("zh:x: no client knows the scheme", (f"? direct did not answer: {WHY}",), True),
+        ([PROBLEM.cause], False),
+        ([PROBLEM.cause, None], True),
+        ([make_cause("timeout")], True),
+        ([None, PROBLEM.cause], True),
     ],
 )
 def test_a_hash_that_is_open_for_more_than_the_failure_is_told_by_itself(
-    message: str, lines: tuple[str, ...], kept: bool
+    causes: list[Cause | None], kept: bool
 ) -> None:
     result = run(*[silent()] * 3)
     (file,) = result.files
     assert file.review is not None
-    finding = Finding(code=ProblemCode.UNCHECKED, severity=Severity.WARNING, message=message, lines=lines)
+    reasons = tuple(make_open_reason(ReasonKind.SOURCE_FAILED, "any text", cause=cause) for cause in causes)
+    finding = Finding(code=ProblemCode.UNCHECKED, severity=Severity.WARNING, message="any text", reasons=reasons)
     told = LocatedFinding(file=file, provider=file.review.providers[0], finding=finding)
     assert (told in findings_once([told], result.files).told) is kept
 

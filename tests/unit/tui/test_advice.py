@@ -23,7 +23,7 @@ from lockwarden.cli.main import lockwarden
 from lockwarden.core.bundles.model import ErrorRecord
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.reports.json_text import json_text
-from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
 from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint, join_hints
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -159,7 +159,7 @@ def told_by_a_problem() -> Iterable[Content]:
 
 def told_by_a_reason() -> Iterable[Content]:
     (row,) = review([zh("a")]).providers[0].rows
-    return reasons(replace(row, reasons=(Reason(tone=Tone.ADVICE, text=HINT),)), 200, whole=True)
+    return reasons(replace(row, reasons=(Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=HINT),)), 200, whole=True)
 
 
 def told_in_the_place_of_a_review() -> Iterable[Content]:

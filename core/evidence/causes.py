@@ -1,0 +1,57 @@
+"""Identify why a source gave no result, independently of the message that describes it."""
+
+from __future__ import annotations
+
+from typing import Final, Self
+
+from msgspec import Struct
+
+from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
+from lockwarden.core.values.problem_codes import ProblemCode
+
+_HOST_STAGES: Final = frozenset({Stage.DISCOVERY, Stage.CREDENTIALS})
+_RELEASE_CODES: Final = frozenset(
+    {
+        ProblemCode.DOCUMENTS_TOO_LARGE,
+        ProblemCode.OCI_REPOSITORY_ADDRESS,
+        ProblemCode.PACKAGE_UNREADABLE,
+        ProblemCode.TOO_MANY_HASHES,
+    }
+)
+"""Failures that leave a request without a response although the host is available."""
+
+
+class Cause(Struct, frozen=True, kw_only=True):
+    """The identity of a failure. Reports group failures with equal causes, so no field may contain prose."""
+
+    code: ProblemCode
+    source: str = ""
+    """The source's ID, or empty if the cause applies to every source."""
+    host: str = ""
+    stage: Stage | None = None
+    status: int | None = None
+    """The HTTP status, if known."""
+    subject: str = ""
+    """The affected release or package, or empty if the failure is not specific to one."""
+
+    @classmethod
+    def from_error(cls, error: SourceError, *, source: str, subject: str, default_host: str = "") -> Self:
+        """Identify an error that occurred while fetching `subject`.
+
+        An unavailable host is one failure for all providers. An unusable response is specific to its subject.
+        """
+        unavailable = isinstance(error, NoAnswerError) and error.code not in _RELEASE_CODES
+        return cls(
+            code=error.code or ProblemCode.SOURCE_FAILED,
+            source=source,
+            host=error.host or default_host,
+            stage=error.stage,
+            status=error.status,
+            subject="" if unavailable or error.stage in _HOST_STAGES else subject,
+        )
+
+    @property
+    def id(self) -> str:
+        """A stable identifier for SARIF fingerprints."""
+        stage = "" if self.stage is None else self.stage.name
+        return "\0".join((self.code, self.source, self.host, stage, str(self.status or ""), self.subject))
