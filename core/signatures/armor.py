@@ -67,11 +67,11 @@ def decode_armor(text: bytes, *, lax: bool = False) -> ArmorBlock:
 
 def _next_body(lines: list[bytes], position: int) -> tuple[str, int, bool] | None:
     """The next block's kind, the line after its headers, and whether the headers are well-formed."""
-    while position < len(lines) and not _is_start(lines[position].strip()):
+    while position < len(lines) and not _is_start(_trim(lines[position])):
         position += 1
     if position == len(lines):
         return None
-    kind = _kind(lines[position].strip())
+    kind = _kind(_trim(lines[position]))
     for index in range(position + 1, len(lines)):
         header = lines[index].strip()
         if not header:
@@ -79,6 +79,11 @@ def _next_body(lines: list[bytes], position: int) -> tuple[str, int, bool] | Non
         if b":" not in header:
             return kind, index + 1, False
     return None
+
+
+def _trim(line: bytes) -> bytes:
+    """Strip whitespace. Like the clients, include the no-break spaces that copying from a web page leaves behind."""
+    return line.decode("utf-8", "surrogateescape").strip(" \t\r\v\f\u00a0").encode("utf-8", "surrogateescape")
 
 
 def _is_start(line: bytes) -> bool:

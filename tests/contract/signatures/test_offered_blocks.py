@@ -190,3 +190,10 @@ class TestLimits:
         for offered in (armor, armor + "\n", armor):
             report = verify_now(verifier, document=document, signature=signature, offered=[offered])
             assert report.judgements[0].state is SignatureState.GOOD
+
+
+def test_no_break_space_before_the_armor_is_ignored(
+    verifier: SignatureVerifier, document: bytes, signature: bytes, armor: str
+) -> None:
+    report = verify_now(verifier, document=document, signature=signature, offered=["\u00a0" + armor])
+    assert report.judgements[0].state is SignatureState.GOOD
