@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -26,11 +25,12 @@ from lockwarden.core.reports.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.exit_codes import ExitCode, code_after_locking
 from lockwarden.core.review.of_other_providers import with_other_providers
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hashes import H1, Hash
+from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -102,9 +102,7 @@ async def add_hashes(
     # The requested platforms limit what is added. Existing hashes are verified whatever their platform.
     verifying = replace(options, platforms=replace(options.platforms, explain=True))
     run = await audit_files(loaded, verifying, runtime, report)
-    audits = await _verify_reported_hashes(
-        [file.review for file in run.files if file.review], verifying, runtime, report
-    )
+    audits = await _complete_audits([file.review for file in run.files if file.review], verifying, runtime, report)
     files = []
     written_paths: set[str] = set()
     for result in run.files:
@@ -122,33 +120,38 @@ async def add_hashes(
     return LockResult(run=replace(run, files=tuple(file.result for file in files)), files=tuple(files))
 
 
-async def _verify_reported_hashes(
+async def _complete_audits(
     reviews: Sequence[Review], options: AuditOptions, runtime: Runtime, report: Report
 ) -> dict[ClientSettings, dict[LockedRelease, Audit]]:
-    """Return the audits, extended by the packages whose `h1` would otherwise be added on a registry's word alone."""
+    """Return the audits, repeated for all platforms where the choice of hashes depends on more packages."""
     audits = {}
     for settings in dict.fromkeys(review.settings for review in reviews):
         group = [review for review in reviews if review.settings == settings]
         audits[settings] = audits_of(*group)
-        reported: defaultdict[LockedRelease, set[Hash]] = defaultdict(set)
-        for provider in (provider for review in group for provider in review.providers):
-            reported[provider.address, provider.entry.version].update(
-                row.hash for row, _ in provider.suggested if row.hash.scheme == H1 and not row.computed
-            )
-        releases = [
-            replace(release, locked=release.locked | hashes)
-            for release in releases_of((review.lock_file, review.standards) for review in group)
-            if (hashes := reported[release.address, release.version])
-        ]
-        if releases:
-            choice = policy_choice(options.platforms, (review.standards for review in group))
+        incomplete = {
+            (provider.address, provider.entry.version)
+            for review in group
+            for provider in review.providers
+            if _needs_all_platforms(provider)
+        }
+        if incomplete:
+            plans = releases_of((review.lock_file, review.standards) for review in group)
+            releases = [plan for plan in plans if (plan.address, plan.version) in incomplete]
+            choice = replace(policy_choice(options.platforms, (review.standards for review in group)), every=True)
             async with audit_runner(options, runtime, report) as runner:
+                specs = runtime.sources_for(options)
                 audits[settings] |= by_release(
-                    await runner.audit(
-                        releases, specs=runtime.sources_for(options), platforms=choice, settings=settings
-                    )
+                    await runner.audit(releases, specs=specs, platforms=choice, settings=settings)
                 )
     return audits
+
+
+def _needs_all_platforms(provider: ProviderReview) -> bool:
+    """Return whether an `h1` would be added unverified, or another mirror package could match a locked `zh`."""
+    if any(row.hash.scheme == H1 and not row.computed for row, _ in provider.suggested):
+        return True
+    unmatched_zh = any(row.locked and row.hash.scheme == ZH and not row.computed for row in provider.rows)
+    return unmatched_zh and any(row.needs_consent for row in provider.rows)
 
 
 def _choose_hashes(review: Review, *, accept_unmatched_mirror: bool) -> Review:

@@ -9,6 +9,7 @@ from typing import Final
 from lockwarden.core.coverage.cells import coverage_of
 from lockwarden.core.coverage.chain import chain_of
 from lockwarden.core.coverage.outcomes import Coverage, Installability
+from lockwarden.core.review.lock_hints import correct_remedies
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.platforms import Platform
@@ -30,14 +31,18 @@ def coverage_lines(review: Review, provider: ProviderReview) -> Iterator[str]:
     """
     if provider.audit is None:
         return
-    chain = chain_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms)
+    chain = correct_remedies(
+        chain_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms), provider.rows
+    )
     for each in chain:
         if (mark := _TOLD.get(each.standing)) is not None:
             yield f"{mark} {each.platform} by the configured methods: {each.word}: {each.reason}"
             yield f"  → {each.remedy}"
     if chain:
         return
-    cells = coverage_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms)
+    cells = correct_remedies(
+        coverage_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms), provider.rows
+    )
     for (mark, platform, what, remedy), sources in _grouped(cells).items():
         yield f"{mark} {platform} from {', '.join(sources)}: {what}"
         yield f"  → {remedy}"

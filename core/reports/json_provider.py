@@ -22,6 +22,7 @@ from lockwarden.core.reports.json_standards import ApprovalJson, ChangeJson
 from lockwarden.core.reports.json_values import HexDigits, ProblemJson, platforms_json
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.key_use import key_uses
+from lockwarden.core.review.lock_hints import correct_remedies
 from lockwarden.core.review.other_signings import signings_of
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -187,10 +188,14 @@ def _coverage(review: Review, provider: ProviderReview) -> tuple[Coverage, ...]:
     if provider.audit is None:
         return ()
     platforms = named_platforms(provider.audit, review.platforms)
-    return coverage_of(provider.entry, provider.audit, settings=review.settings, platforms=platforms)
+    return correct_remedies(
+        coverage_of(provider.entry, provider.audit, settings=review.settings, platforms=platforms), provider.rows
+    )
 
 
 def _chain(review: Review, provider: ProviderReview) -> tuple[ChainVerdict, ...]:
     if provider.audit is None:
         return ()
-    return chain_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms)
+    return correct_remedies(
+        chain_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms), provider.rows
+    )

@@ -39,7 +39,8 @@ def resolution_lines(made: ResolvedFile) -> Iterator[str]:
     yield ""
     if made.after is None:
         names = ", ".join(str(each.address) for each in found.unresolved)
-        yield f"Nothing can be written: nothing is confirmed of {names}"
+        refused = any(provider.refused for provider in found.unresolved)
+        yield f"Nothing can be written: {'no acceptable hash for' if refused else 'nothing is confirmed of'} {names}"
         return
     yield "Difference"
     for line in difference(found.conflict.data, made.after):
@@ -85,6 +86,8 @@ def verdict_words(rows: Iterable[HashRow]) -> str:
 
 def taken_line(provider: ResolvedProvider) -> str:
     """What becomes of the provider."""
+    if provider.entry is None and provider.refused:
+        return f"✗ {provider.version}, {provider.why}: no hash can be accepted automatically"
     if provider.entry is None:
         return f"✗ {provider.version}, {provider.why}: nothing of it is confirmed, so no entry can be made of it"
     count = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")

@@ -7,7 +7,6 @@ has swapped. Commands read the result from `HashRow.restriction`.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
 
 from msgspec.structs import replace
 
@@ -16,6 +15,7 @@ from lockwarden.core.evidence.source_answers import PackageFacts, Problem, Sourc
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.evidence import Evidence
+from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.requirements import ApprovalOf, covered_by, meets_signed_rule, place_problems
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.rows import HashRow
@@ -25,15 +25,6 @@ from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import SignatureScheme
-
-_HINTS: Final = {
-    RestrictionKind.POLICY: "Use a source that meets the policy, or change the policy.",
-    RestrictionKind.UNMATCHED_MIRROR: "Compare the package with the origin registry's, or ask the mirror's operator"
-    " whether it was replaced.",
-}
-_FIXED_BY_LOCK: Final = frozenset(
-    {ProblemCode.SCHEME_REQUIRED, ProblemCode.PLATFORM_REQUIRED, ProblemCode.REFUSES_EVERY_ARCHIVE}
-)
 
 
 def restrict_rows(
@@ -132,12 +123,16 @@ def report_withheld(
             code=ProblemCode.HASHES_WITHHELD,
             severity=Severity.WARNING,
             message=f"Hashes for {', '.join(sorted(names))} will not be added automatically: {restriction.reason}",
-            hint=_HINTS[restriction.kind],
+            hint=restriction.hint,
         )
         for restriction, names in platforms.items()
+        if restriction.kind is RestrictionKind.POLICY or not _lists_locked_hashes_elsewhere(entry, evidence)
     )
-    hint = _HINTS[withheld[0][1].kind]
-    return (
-        *(replace(problem, hint=hint) if problem.code in _FIXED_BY_LOCK else problem for problem in problems),
-        *warnings,
-    )
+    return (*(replace(problem, hint=correct_hint(problem.hint, rows)) for problem in problems), *warnings)
+
+
+def _lists_locked_hashes_elsewhere(entry: LockedProvider, evidence: Evidence) -> bool:
+    """Return whether the unconfirmed locked hashes are all listed for platforms that this run did not check."""
+    checked = {package.platform for answer in evidence.audit.source_answers for package in answer.packages}
+    listed = [evidence.platforms_of(hash_) for hash_ in entry.hash_set if not evidence.confirms(hash_)]
+    return bool(listed) and all(platforms and checked.isdisjoint(platforms) for platforms in listed)

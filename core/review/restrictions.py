@@ -19,3 +19,10 @@ class Restriction(Struct, frozen=True):
 
     kind: RestrictionKind
     reason: str
+
+    @property
+    def hint(self) -> str:
+        """What the user can do about the restriction."""
+        if self.kind is RestrictionKind.POLICY:
+            return "Use a source that meets the policy, or change the policy."
+        return "Compare the package with the origin registry's, or ask the mirror's operator whether it was replaced."

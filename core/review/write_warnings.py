@@ -19,6 +19,7 @@ from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Install
 from lockwarden.core.evidence.observations import OtherSignature
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.review.lock_hints import correct_remedies
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import NOT_A_PACKAGE, HashRow
@@ -208,7 +209,11 @@ def entry_as_decided(review: Review, provider: ProviderReview) -> LockedProvider
 
 def matrix_of(review: Review, provider: ProviderReview, entry: LockedProvider) -> CoverageMatrix | None:
     """Where a client installs with this entry by the provider's audit; None before that has ended."""
-    return None if provider.audit is None else matrix_by(review, provider.audit, entry)
+    if provider.audit is None:
+        return None
+    matrix = matrix_by(review, provider.audit, entry)
+    rows = tuple(correct_remedies(cells, provider.rows) for cells in matrix.rows)
+    return replace(matrix, rows=rows, chain=correct_remedies(matrix.chain, provider.rows))
 
 
 def matrix_by(review: Review, audit: Audit, entry: LockedProvider) -> CoverageMatrix:

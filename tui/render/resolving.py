@@ -22,7 +22,7 @@ _LEFT = 8
 
 def look_of(provider: ResolvedProvider) -> Look:
     """Whether it can be written, and whether something is open or speaks against what a side has."""
-    if provider.entry is None:
+    if provider.entry is None or provider.refused:
         return TONES[Tone.AGAINST]
     if any(each.row.verdict.is_finding and not each.other_version for each in provider.left_out):
         return TONES[Tone.AGAINST]
@@ -36,7 +36,7 @@ def provider_rows(provider: ResolvedProvider, width: int) -> Content:
     short = f"{provider.address.namespace}/{provider.address.type}"
     name = plain(shorten_start(short, max(_LEFT, width - version.cell_length - 4)), "bold")
     if provider.entry is None:
-        told = "nothing of it is confirmed"
+        told = "no hash can be accepted" if provider.refused else "nothing of it is confirmed"
     else:
         told = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
     left = sum(not each.other_version for each in provider.left_out)

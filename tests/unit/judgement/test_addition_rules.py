@@ -8,10 +8,12 @@ from builders.audits import (
     FOLDER,
     LINUX,
     MIRROR,
+    WINDOWS,
     answer,
     audit,
     computed,
     h1,
+    listed,
     origin_with,
     package,
     trusted,
@@ -28,11 +30,13 @@ from lockwarden.core.policy.model import Policy, together
 from lockwarden.core.review.bulk_decisions import decide_next
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.following_decisions import followed, step_of
+from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.resolution import resolution
 from lockwarden.core.review.resolving import Choices
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.standards import Standards
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 SIGNED = policy(requirement(signed=True))
@@ -163,3 +167,18 @@ def test_resolve_merges_only_what_the_policy_allows(rules: Policy, kept: set[Has
     sides = [side.with_standards(Standards(policy=rules)) for side in reviews_of(conflict, [audit(serve("linux"))])]
     merged = resolution(conflict, sides, Choices())
     assert (merged.entries[0].hash_set, merged.exit_code(None)) == (kept, code)
+
+
+def test_locked_platform_that_was_not_checked_causes_no_warning() -> None:
+    source = serve("new")
+    source = replace(source, observations=(*source.observations, (h1("windows"), listed(WINDOWS))))
+    result = review([h1("windows")], audit(source))
+    assert not list_codes(result)
+    assert not list_suggested(result)
+
+
+def test_lock_is_recommended_only_for_unrestricted_platforms() -> None:
+    rows = review([h1("old")], audit(serve("swapped"))).providers[0].rows
+    linux, windows = (Hint("lock", Action.LOCK_PLATFORM, platform=platform) for platform in (LINUX, WINDOWS))
+    assert correct_hint(linux, rows) != linux
+    assert correct_hint(windows, rows) is windows
