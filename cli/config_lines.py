@@ -58,7 +58,7 @@ def text_lines(report: ConfigReport) -> Iterator[str]:
     """Section by section, with the place of every setting behind it."""
     for number, (section, described) in enumerate(groupby(report.lines, key=lambda line: line.section)):
         yield from ("",) if number else ()
-        yield _title(section.value)
+        yield _title(section.label)
         for line in described:
             place = f"  [{line.origin}]" if line.origin is not None else ""
             yield f"  {line.name}: {line.value}{place}"

@@ -69,7 +69,7 @@ async def _one(name: str, store: PackageStore) -> LookedInto:
 
 
 def _lines(pair: _Pair, diff: PackageDiff) -> Iterator[str]:
-    yield f"{pair.relation}"
+    yield pair.relation.label
     for sign, each in (("-", pair.before), ("+", pair.after)):
         yield f"  {sign} {each.zh}, {each.size} bytes"
         yield f"    {each.facts.h1_directory or 'no h1 can be claimed for it'}"

@@ -176,5 +176,5 @@ def _notes(made: ResolvedFile) -> list[str]:
     left = [each.row for provider in found.providers for each in provider.left_out if not each.other_version]
     if left:
         notes.append(f"left out, since nobody vouches for it or it was not checked: {verdict_words(left)}")
-    notes += [f"{each.address}: {note}" for each in found.providers for note in each.notes]
+    notes += [f"{each.address}: " + note for each in found.providers for note in each.notes]
     return notes

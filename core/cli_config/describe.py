@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from enum import StrEnum
 from typing import assert_never
 from urllib.parse import urlsplit
 
@@ -27,6 +26,7 @@ from lockwarden.core.cli_config.settings import (
 from lockwarden.core.cli_config.tokens import HostToken
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import CLIENT_NAMES, Client
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.origins import BY_DEFAULT, Origin
 from lockwarden.core.values.secret import SHOWN, Secret
 
@@ -36,18 +36,18 @@ _SENT = ", sent to the host, and to where its service discovery leads and what i
 _EMPTY = "an empty token, which is sent and helps nobody"
 
 
-class Section(StrEnum):
+class Section(LabelledEnum):
     """What a line is about, in the order of the lines."""
 
-    FILES = "files"
-    INSTALLATION = "provider installation"
-    CACHE = "plugin cache"
-    REGISTRIES = "registries"
-    HOSTS = "hosts"
-    TOKENS = "tokens"
-    OCI = "OCI credentials"
-    IGNORED = "no effect"
-    PROBLEMS = "problems"
+    FILES = "files", "files"
+    INSTALLATION = "provider installation", "provider installation"
+    CACHE = "plugin cache", "plugin cache"
+    REGISTRIES = "registries", "registries"
+    HOSTS = "hosts", "hosts"
+    TOKENS = "tokens", "tokens"
+    OCI = "OCI credentials", "OCI credentials"
+    IGNORED = "no effect", "no effect"
+    PROBLEMS = "problems", "problems"
 
 
 class DescribedLine(Struct, frozen=True, kw_only=True):

@@ -46,7 +46,9 @@ class ChainVerdict(Struct, frozen=True, kw_only=True):
     """The id of the method that decides; empty where none of them does."""
     standing: Installability
     word: str
-    """The outcome in words: that of the method's cell where a package was reached."""
+    """The outcome as the JSON report names it, taken from the method's cell if a package was reached."""
+    label: str
+    """The outcome as display text."""
     reason: str
     """One sentence without a full stop."""
     remedy: str = ""
@@ -158,7 +160,9 @@ class _Chain(Struct, frozen=True, kw_only=True):
             if package is not None and package.outcome is Outcome.NOT_THERE:
                 return None  # what failed belongs to the packages of other platforms
             return _stopped(
-                platform, source_answer, f"the {source_answer.ended_at} of {source} ends init: {_detail(source_answer)}"
+                platform,
+                source_answer,
+                f"the {source_answer.ended_at.label} of {source} ends init: {_detail(source_answer)}",
             )
         cell = self.cells[platform, source]
         if cell.outcome is CoverageOutcome.NOT_THERE:
@@ -172,6 +176,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
             source=source,
             standing=cell.standing,
             word=cell.word,
+            label=cell.label,
             reason=f"{source} is the first method that has the package; {cell.reason}",
             remedy=cell.remedy,
         )
@@ -198,6 +203,7 @@ def _unlisted(source_answer: SourceAnswer, platform: Platform, version: str) -> 
                 source=source,
                 standing=Installability.OPEN,
                 word=CoverageOutcome.UNKNOWN.value,
+                label=CoverageOutcome.UNKNOWN.label,
                 reason=f"init asks {source} first: {said}",
                 remedy=f"have {source} list the version, {_LEAVE_OUT}",
             )
@@ -213,6 +219,7 @@ def _ends(platform: Platform, source_answer: SourceAnswer, reason: str) -> Chain
         source=source_answer.source.id,
         standing=Installability.FAILS,
         word="init ends",
+        label="init ends",
         reason=reason,
         remedy=f"have {source_answer.source.id} answer for it, {_LEAVE_OUT}",
     )
@@ -224,6 +231,7 @@ def _nowhere(platform: Platform, reason: str) -> ChainVerdict:
         source="",
         standing=Installability.FAILS,
         word=CoverageOutcome.NOT_THERE.value,
+        label=CoverageOutcome.NOT_THERE.label,
         reason=reason,
         remedy="have the package put there, add a method that has it, or choose a version that one of them has",
     )
@@ -235,6 +243,7 @@ def _open(platform: Platform, source_answer: SourceAnswer) -> ChainVerdict:
         source=source_answer.source.id,
         standing=Installability.OPEN,
         word=CoverageOutcome.UNKNOWN.value,
+        label=CoverageOutcome.UNKNOWN.label,
         reason=f"init needs the answer of {source_answer.source.id}, which is not known: {_detail(source_answer)}",
         remedy="check again when it can be asked",
     )

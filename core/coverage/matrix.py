@@ -82,7 +82,7 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
         """
         if self.chain:
             return "; ".join(
-                f"{each.platform} by the configured methods: {each.word}, {each.reason}" for each in self.chain
+                f"{each.platform} by the configured methods: {each.label}, {each.reason}" for each in self.chain
             )
         by_standing: defaultdict[Installability, list[Coverage]] = defaultdict(list)
         for row in self.rows:

@@ -2,47 +2,47 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
 from typing import assert_never
 
 from msgspec import Struct
 
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 
 
-class CoverageOutcome(StrEnum):
+class CoverageOutcome(LabelledEnum):
     """How `init` ends with this entry. Only what was looked at is ever accepted."""
 
-    ACCEPTED = "accepted"
+    ACCEPTED = "accepted", "accepted"
     """A locked hash matches the package, or the bytes with the one digest that the client takes from the source."""
-    REFUSED = "refused"
+    REFUSED = "refused", "refused"
     """No locked hash matches, or the client refuses the package whatever is locked."""
-    ACCEPTS_ANYTHING = "accepts anything"
+    ACCEPTS_ANYTHING = "accepts anything", "accepts anything"
     """The client installs the package and compares it with nothing."""
-    PASSED_OVER = "passed over"
+    PASSED_OVER = "passed over", "passed over"
     """A cache: the client takes nothing from there and asks its sources instead."""
-    UNKNOWN = "unknown"
+    UNKNOWN = "unknown", "unknown"
     """The source answered, but the package was not looked at, or not all of it."""
-    NOT_THERE = "not there"
+    NOT_THERE = "not there", "not there"
     """The source does not have the version, or not for the platform."""
-    NO_ANSWER = "no answer"
+    NO_ANSWER = "no answer", "no answer"
     """The source, or the package, could not be had."""
-    NOT_ASKED = "not asked"
+    NOT_ASKED = "not asked", "not asked"
 
 
-class Installability(StrEnum):
+class Installability(LabelledEnum):
     """What an outcome comes to, the worst first."""
 
-    FAILS = "fails"
+    FAILS = "fails", "fails"
     """`init` fails, or nothing can run after it."""
-    ANYTHING = "takes any package"
+    ANYTHING = "takes any package", "takes any package"
     """`init` succeeds with whatever the source gives out."""
-    NEEDS_WRITING = "has to add an h1"
+    NEEDS_WRITING = "has to add an h1", "has to add an h1"
     """`init` succeeds, but nothing can run unless it added an `h1` to the lock file."""
-    OPEN = "not known"
-    WORKS = "works"
-    UNUSED = "not used"
+    OPEN = "not known", "not known"
+    WORKS = "works", "works"
+    UNUSED = "not used", "not used"
     """A cache that the client passes over, which harms nobody."""
 
 
@@ -92,6 +92,14 @@ class Coverage(Struct, frozen=True, kw_only=True):
 
     @property
     def word(self) -> str:
-        """The outcome in words, the run included where it ends otherwise than the install."""
-        only = self.outcome is CoverageOutcome.ACCEPTED and self.runtime is CoverageOutcome.REFUSED
-        return "accepted at install only" if only else self.outcome.value
+        """The outcome as the JSON report names it. These values must not change."""
+        return "accepted at install only" if self._fails_after_install else self.outcome.value
+
+    @property
+    def label(self) -> str:
+        """The outcome as display text."""
+        return "accepted at install only" if self._fails_after_install else self.outcome.label
+
+    @property
+    def _fails_after_install(self) -> bool:
+        return self.outcome is CoverageOutcome.ACCEPTED and self.runtime is CoverageOutcome.REFUSED

@@ -7,7 +7,6 @@ platforms may share one package.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from enum import StrEnum
 from typing import Self, assert_never
 
 from msgspec import Struct
@@ -21,6 +20,7 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
     SignedBy,
 )
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import Signer
 
@@ -87,13 +87,13 @@ def fold(observations: Iterable[Observation]) -> HashDisposition:
     return disposition
 
 
-class Summary(StrEnum):
+class Summary(LabelledEnum):
     """The one word that a client prints for a provider and then throws the rest away."""
 
-    SIGNED = "signed"
-    SIGNING_SKIPPED = "signing skipped"
-    VERIFIED_CHECKSUM = "verified checksum"
-    UNAUTHENTICATED = "unauthenticated"
+    SIGNED = "signed", "signed"
+    SIGNING_SKIPPED = "signing skipped", "signing skipped"
+    VERIFIED_CHECKSUM = "verified checksum", "verified checksum"
+    UNAUTHENTICATED = "unauthenticated", "unauthenticated"
 
 
 def summarize(dispositions: Iterable[HashDisposition], *, promise_kept: bool) -> Summary:

@@ -8,44 +8,44 @@ is its `vouches`; an observation that does not count is kept and shown, since it
 from __future__ import annotations
 
 from datetime import datetime
-from enum import StrEnum
 from typing import ClassVar
 
 from msgspec import Struct
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignatureScheme
 from lockwarden.core.values.signing_keys import SignatureState
 
 
-class ObservationKind(StrEnum):
+class ObservationKind(LabelledEnum):
     """The sort of thing that was seen."""
 
-    SIGNED_BY = "signed by"
-    REPORTED_BY_REGISTRY = "reported by registry"
-    REPORTED_BY_TRUSTED_MIRROR = "reported by trusted mirror"
-    LISTED_BY_MIRROR = "listed by mirror"
-    COMPUTED_LOCALLY = "computed locally"
-    SIGNED_OTHERWISE = "signed otherwise"
+    SIGNED_BY = "signed by", "signed by"
+    REPORTED_BY_REGISTRY = "reported by registry", "reported by registry"
+    REPORTED_BY_TRUSTED_MIRROR = "reported by trusted mirror", "reported by trusted mirror"
+    LISTED_BY_MIRROR = "listed by mirror", "listed by mirror"
+    COMPUTED_LOCALLY = "computed locally", "computed locally"
+    SIGNED_OTHERWISE = "signed otherwise", "signed otherwise"
 
 
-class ListShape(StrEnum):
+class ListShape(LabelledEnum):
     """Where in an origin registry's answer a hash stood."""
 
-    SUMS = "SHA256SUMS"
-    PACKAGES = "packages"
-    HASHES_BY_ZH = "hashes by zh"
-    HASHES = "hashes"
+    SUMS = "SHA256SUMS", "SHA256SUMS"
+    PACKAGES = "packages", "packages"
+    HASHES_BY_ZH = "hashes by zh", "hashes by zh"
+    HASHES = "hashes", "hashes"
 
 
-class Basis(StrEnum):
+class Basis(LabelledEnum):
     """What a hash was computed from."""
 
-    ARCHIVE = "archive"
-    DIRECTORY = "directory"
-    BLOB = "blob"
+    ARCHIVE = "archive", "archive"
+    DIRECTORY = "directory", "directory"
+    BLOB = "blob", "blob"
 
 
 class Document(Struct, frozen=True, kw_only=True):

@@ -169,7 +169,7 @@ def pulse_in_words(pulse: Pulse) -> Iterator[str]:
 
 def silent_words(silent: Silent) -> str:
     """Who keeps silent, and for how long."""
-    return f"{duration(silent.seconds)} without an answer from {silent.host} ({silent.stage})"
+    return f"{duration(silent.seconds)} without an answer from {silent.host} ({silent.stage.label})"
 
 
 def retry_words(retry: ScheduledRetry) -> str:

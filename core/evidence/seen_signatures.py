@@ -89,7 +89,7 @@ def signature_in_words(seen: SeenSignature) -> str:
         named = f" that names itself {who}" if who else ""
         return f"{what} is signed by an unknown key{named} ({seen.scheme}), which proves nothing{why}"
     named = f" of {who}" if who else ""
-    return f"{what} has a signature{named} ({seen.scheme}) that does not count, {seen.state}{why}"
+    return f"{what} has a signature{named} ({seen.scheme}) that does not count, {seen.state.label}{why}"
 
 
 def signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
@@ -100,6 +100,6 @@ def signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
         *((seen.signer.name,) if seen.signer.name else ()),
         f"{seen.document.kind} {seen.document.digest}",
         f"found at {seen.found_at}",
-        f"log: {seen.log}, {proven}",
+        f"log: {seen.log.label}, {proven}",
         *claims,
     )

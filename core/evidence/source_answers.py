@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping
-from enum import StrEnum
 from functools import cached_property
 from typing import Final
 
@@ -18,6 +17,7 @@ from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -28,15 +28,15 @@ DIRECT: Final = "direct"
 """Stands for each provider's own origin registry."""
 
 
-class SourceKind(StrEnum):
+class SourceKind(LabelledEnum):
     """The kinds of places packages come from."""
 
-    DIRECT = "direct"
-    NETWORK_MIRROR = "network mirror"
-    FILESYSTEM_MIRROR = "filesystem mirror"
-    PLUGIN_CACHE = "plugin cache"
-    INSTALLED = "installed providers"
-    OCI_MIRROR = "OCI mirror"
+    DIRECT = "direct", "direct"
+    NETWORK_MIRROR = "network mirror", "network mirror"
+    FILESYSTEM_MIRROR = "filesystem mirror", "filesystem mirror"
+    PLUGIN_CACHE = "plugin cache", "plugin cache"
+    INSTALLED = "installed providers", "installed providers"
+    OCI_MIRROR = "OCI mirror", "OCI mirror"
 
 
 class SourceRef(Struct, frozen=True, kw_only=True):
@@ -67,13 +67,13 @@ class Problem(Struct, frozen=True, kw_only=True):
     """Set if the problem reports a source failure."""
 
 
-class Outcome(StrEnum):
+class Outcome(LabelledEnum):
     """How a question to a source ended. *Not there* and *no answer* are different facts."""
 
-    ANSWERED = "answered"
-    NOT_THERE = "not there"
-    NO_ANSWER = "no answer"
-    NOT_ASKED = "not asked"
+    ANSWERED = "answered", "answered"
+    NOT_THERE = "not there", "not there"
+    NO_ANSWER = "no answer", "no answer"
+    NOT_ASKED = "not asked", "not asked"
 
 
 class PackageFacts(Struct, frozen=True, kw_only=True):

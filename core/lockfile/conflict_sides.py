@@ -9,7 +9,6 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from enum import StrEnum
 from typing import Final
 
 from msgspec import Struct
@@ -27,6 +26,7 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileInvalidError
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.severity import Severity
 
 OURS: Final = "ours"
@@ -37,13 +37,13 @@ _MOST_BLOCKS: Final = 16
 """Blocks of one provider that are taken for sides; a merge leaves two."""
 
 
-class ConflictKind(StrEnum):
+class ConflictKind(LabelledEnum):
     """How several sides came into one file."""
 
-    MARKERS = "conflict markers"
-    STAGES = "unmerged in git's index"
+    MARKERS = "conflict markers", "conflict markers"
+    STAGES = "unmerged in git's index", "unmerged in git's index"
     """The markers of the file are broken, and git still has both sides."""
-    REPEATED = "several blocks of one provider"
+    REPEATED = "several blocks of one provider", "several blocks of one provider"
 
 
 class ConflictSide(Struct, frozen=True, kw_only=True):

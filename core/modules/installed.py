@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Mapping
-from enum import StrEnum
 from typing import Final
 
 import msgspec
@@ -16,20 +15,21 @@ from msgspec import Struct
 from lockwarden.core.modules.sources import ModuleSource, RemoteSource, parse_module_source
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError, read_json
+from lockwarden.core.values.labels import LabelledEnum
 
 MANIFEST: Final = "modules/modules.json"
 DATA_FOLDER: Final = ".terraform"
 
 
-class InstalledState(StrEnum):
+class InstalledState(LabelledEnum):
     """What a client has of a module."""
 
-    INSTALLED = "installed"
-    NOT_INSTALLED = "not installed"
+    INSTALLED = "installed", "installed"
+    NOT_INSTALLED = "not installed", "not installed"
     """No client installed it here, as far as is written down."""
-    MISSING = "missing"
+    MISSING = "missing", "missing"
     """It is written down, and its folder is not there."""
-    OTHER_SOURCE = "installed from another source"
+    OTHER_SOURCE = "installed from another source", "installed from another source"
     """What lies there was asked for by another address than the call has now."""
 
 

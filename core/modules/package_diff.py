@@ -10,10 +10,11 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Mapping
 from dataclasses import dataclass
-from enum import StrEnum
 from typing import Final
 
 from msgspec import Struct
+
+from lockwarden.core.values.labels import LabelledEnum
 
 MAX_TEXT: Final = 256 * 1024
 """Bytes of one file whose text is compared."""
@@ -73,13 +74,13 @@ class PackageTree(Struct, frozen=True, kw_only=True):
         return {path: each.digest for path, each in self.files.items()}
 
 
-class FileChange(StrEnum):
+class FileChange(LabelledEnum):
     """What becomes of a file."""
 
-    ADDED = "added"
-    REMOVED = "removed"
-    CHANGED = "changed"
-    MODE_CHANGED = "mode changed"
+    ADDED = "added", "added"
+    REMOVED = "removed", "removed"
+    CHANGED = "changed", "changed"
+    MODE_CHANGED = "mode changed", "mode changed"
     """Its bytes are the same."""
 
 

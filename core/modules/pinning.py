@@ -7,7 +7,6 @@ version to an address of any class, so a version is never more than a name.
 from __future__ import annotations
 
 import re
-from enum import StrEnum
 from typing import Final, assert_never
 
 from msgspec import Struct
@@ -15,6 +14,7 @@ from msgspec import Struct
 from lockwarden.core.modules.oci_sources import DEFAULT_TAG, oci_source
 from lockwarden.core.modules.sources import Getter, LocalSource, ModuleSource, RegistryModuleSource, RemoteSource
 from lockwarden.core.values.errors import ModuleSourceError
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.source_redaction import has_secret_name
 
 _COMMIT: Final = re.compile(r"[0-9A-Fa-f]{40}")
@@ -34,20 +34,20 @@ _GIT_SCHEMES: Final = frozenset({"https", "ssh", "git+ssh"})
 _SHOWN: Final = 100
 
 
-class Pinning(StrEnum):
+class Pinning(LabelledEnum):
     """How far a source pins what is installed."""
 
-    IMMUTABLE = "immutable"
+    IMMUTABLE = "immutable", "immutable"
     """It names its content by a digest."""
-    NAMED = "named, mutable"
+    NAMED = "named, mutable", "named, mutable"
     """It names a release, and whoever holds the name can have it mean something else."""
-    FLOATING = "floating"
+    FLOATING = "floating", "floating"
     """It means the newest there is, or whatever lies there."""
-    LOCAL = "local"
+    LOCAL = "local", "local"
     """Part of the package that calls it, and as pinned as that one."""
-    UNKNOWN = "unknown"
+    UNKNOWN = "unknown", "unknown"
     """Its value cannot be known without running the configuration."""
-    REFUSED = "refused"
+    REFUSED = "refused", "refused"
     """The client does not install it."""
 
 

@@ -62,6 +62,6 @@ def removed_lines(review: Review) -> Iterator[str]:
 def lines_of_changes(changes: Sequence[Change]) -> Iterator[str]:
     """The changes of one provider, the heaviest first, each with its class and what to do."""
     for change in changes:
-        yield f"{change.severity}: {change.kind}: {change.message}"
+        yield f"{change.severity}: {change.kind.label}: {change.message}"
         if change.hint:
             yield f"  → {change.hint}"

@@ -36,7 +36,7 @@ def coverage_lines(review: Review, provider: ProviderReview) -> Iterator[str]:
     )
     for each in chain:
         if (mark := _TOLD.get(each.standing)) is not None:
-            yield f"{mark} {each.platform} by the configured methods: {each.word}: {each.reason}"
+            yield f"{mark} {each.platform} by the configured methods: {each.label}: {each.reason}"
             yield f"  → {each.remedy}"
     if chain:
         return
@@ -52,5 +52,5 @@ def _grouped(cells: Iterable[Coverage]) -> Mapping[tuple[str, Platform, str, str
     groups: defaultdict[tuple[str, Platform, str, str], list[str]] = defaultdict(list)
     for cell in cells:
         if (mark := _TOLD.get(cell.standing)) is not None:
-            groups[mark, cell.platform, f"{cell.word}: {cell.reason}", cell.remedy].append(cell.source)
+            groups[mark, cell.platform, f"{cell.label}: {cell.reason}", cell.remedy].append(cell.source)
     return groups

@@ -106,7 +106,7 @@ def _sources(provider: ProviderReview) -> Iterator[str]:
             stands = f"signed by {signers}" if each.authenticated else "not authenticated"
             yield f"  list of {len(each.hashes)} {each.scheme} hashes, {complete}, {stands}"
     if provider.audit.summary is not None:
-        yield f"together: {provider.audit.summary}"
+        yield f"together: {provider.audit.summary.label}"
 
 
 def _keys(review: Review, provider: ProviderReview) -> Iterator[str]:
@@ -119,7 +119,7 @@ def _keys(review: Review, provider: ProviderReview) -> Iterator[str]:
         for signing in use.signings:
             made = f"covers {len(signing.hashes)} hashes" if signing.made_here else "did not sign it"
             why = f" ({signing.detail})" if signing.detail else ""
-            yield f"  {signing.document} of {signing.source}: {signing.state}{why}, {made}"
+            yield f"  {signing.document} of {signing.source}: {signing.state.label}{why}, {made}"
     for each in unknown_issuers(audits):
         yield f"{each.document} of {each.source} names {', '.join(each.issuers)} as its signer, which nobody offers"
 

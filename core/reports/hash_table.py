@@ -25,7 +25,7 @@ def provider_table(review: Review, provider: ProviderReview) -> Iterator[str]:
     """The lines about one provider, the table last."""
     constraints = f" ({provider.entry.constraints})" if provider.entry.constraints else ""
     audit = provider.audit
-    summary = f", {audit.summary}" if audit is not None and audit.summary is not None else ""
+    summary = f", {audit.summary.label}" if audit is not None and audit.summary is not None else ""
     yield f"  {provider.address} {provider.entry.version}{constraints}{summary}"
     if audit is not None:
         yield from (f"    {line}" for answer in audit.source_answers for line in finding_lines(answer))
@@ -44,10 +44,10 @@ def finding_lines(answer: SourceAnswer) -> Iterator[str]:
 
 def _source_line(answer: SourceAnswer) -> str:
     detail = f": {answer.detail}" if answer.detail else ""
-    packages = ", ".join(f"{package.platform} {package.outcome}" for package in answer.packages)
+    packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in answer.packages)
     source = answer.source
-    kind = "" if source.kind == source.id else f" ({source.kind})"
-    return f"{source.id}{kind} {answer.outcome}{detail}{f'; {packages}' if packages else ''}"
+    kind = "" if source.kind == source.id else f" ({source.kind.label})"
+    return f"{source.id}{kind} {answer.outcome.label}{detail}{f'; {packages}' if packages else ''}"
 
 
 def _chain_lines(answer: SourceAnswer) -> Iterator[str]:

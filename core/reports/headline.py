@@ -75,7 +75,7 @@ def answer_of_run(result: RunResult) -> Answer:
 
 def headline(file: FileResult) -> str:
     """The answer, the loudest class where the counts do not tell it already, and the counts."""
-    return ": ".join((answer_of(file), *headline_details(file)))
+    return ": ".join((answer_of(file).label, *headline_details(file)))
 
 
 def headline_details(file: FileResult) -> Iterator[str]:

@@ -24,7 +24,7 @@ def key_lines(uses: Iterable[KeyUse], trust: Callable[[KeyUse], Trust] = _untold
             yield ""
         key = use.key
         yield f"Key {fingerprint_groups(key.fingerprint)}"
-        yield f"  ID {key.key_id}, {key.algorithm}, {_life(key)}, {key.state} now"
+        yield f"  ID {key.key_id}, {key.algorithm}, {_life(key)}, {key.state.label} now"
         yield from (f"  claims to be {user_id}" for user_id in key.user_ids)
         if said := trust_in_words(trust(use)):
             yield f"  {said}"
@@ -45,7 +45,7 @@ def other_lines(found: Iterable[OtherSigning]) -> Iterator[str]:
     for each in found:
         yield ""
         seen = each.signature
-        yield f"{seen.scheme} signature for {each.address} {each.version} at {each.source}: {seen.state}"
+        yield f"{seen.scheme} signature for {each.address} {each.version} at {each.source}: {seen.state.label}"
         yield f"  {signature_in_words(seen)}"
         yield from (f"  {line}" for line in signature_evidence(seen))
         yield f"  covers {len(each.hashes)} hashes{'' if seen.counts else ', and counts for none of them'}"
@@ -63,7 +63,7 @@ def other_line(signing: OtherSigning) -> str:
 def key_line(key: KeySeen) -> str:
     """One key on one line."""
     names = ", ".join(key.user_ids) or "no user ID"
-    return f"{fingerprint_groups(key.fingerprint)}  {names}  {key.algorithm}, {_life(key)}, {key.state}"
+    return f"{fingerprint_groups(key.fingerprint)}  {names}  {key.algorithm}, {_life(key)}, {key.state.label}"
 
 
 def _life(key: KeySeen) -> str:
@@ -81,10 +81,10 @@ def _signed(use: KeyUse) -> Iterator[str]:
     for signing in use.signings:
         what = f"{signing.address} {signing.version}: {signing.document} of {signing.source}"
         if not signing.made_here:
-            yield f"offered for {what}, but: {signing.state}"
+            yield f"offered for {what}, but: {signing.state.label}"
             continue
         why = f", {signing.detail}" if signing.detail else ""
-        yield f"signed {what}, on {_day(signing.signed_at)}: {signing.state}{why}{_then(signing)}"
+        yield f"signed {what}, on {_day(signing.signed_at)}: {signing.state.label}{why}{_then(signing)}"
         yield f"  covers {len(signing.hashes)} hashes"
         if signing.signing_fingerprint != use.key.fingerprint:
             yield f"  made by the subkey {fingerprint_groups(signing.signing_fingerprint)}"

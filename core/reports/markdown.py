@@ -121,7 +121,7 @@ def _in_files(paths: Sequence[str]) -> str:
 
 def _first_line(file: FileResult) -> str:
     details = ": ".join(headline_details(file))
-    return f"**{answer_of(file)}**{f': {prose(details)}' if details else ''} ({code(file.path)})"
+    return f"**{answer_of(file).label}**{f': {prose(details)}' if details else ''} ({code(file.path)})"
 
 
 def _unreadable(page: MarkdownPage, file: FileResult) -> None:

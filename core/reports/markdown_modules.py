@@ -32,7 +32,9 @@ def module_part(page: MarkdownPage, review: ModuleReview, *, first: bool) -> Non
     for lock in review.locks:
         told = loudest_modules_first(findings_of_lock(lock))
         if told:
-            _head(page, blank, f"{answer_for(lock_code(lock))}", "entries that no call has", lock.path, lock_code(lock))
+            _head(
+                page, blank, answer_for(lock_code(lock)).label, "entries that no call has", lock.path, lock_code(lock)
+            )
             _items(page, told)
             blank = [""]
     for listing in review.listings:

@@ -53,8 +53,8 @@ def _row(compared: RegistryComparison) -> str:
         (
             code(str(compared.locked)),
             code(str(compared.version)),
-            f"{MARKS[compared.platforms]} {compared.platforms}",
-            f"{MARKS[compared.signers]} {compared.signers}",
+            f"{MARKS[compared.platforms]} {compared.platforms.label}",
+            f"{MARKS[compared.signers]} {compared.signers.label}",
             packages,
             f"{held} of {len(compared.hashes)} hold at both",
         )

@@ -27,7 +27,7 @@ def table_head() -> tuple[str, str]:
 
 def provider_row(review: Review, provider: ProviderReview) -> str:
     """One provider."""
-    changes = dict.fromkeys(each.kind.value for each in provider.changes)
+    changes = dict.fromkeys(each.kind.label for each in provider.changes)
     return table_row(
         (
             _mark(provider),
@@ -79,7 +79,7 @@ def _signers(review: Review, provider: ProviderReview) -> str:
     ]
     if told:
         return "; ".join(told)
-    return "not known" if signing_of(provider.audit) is Signing.UNKNOWN else f"nobody ({provider.audit.summary})"
+    return "not known" if signing_of(provider.audit) is Signing.UNKNOWN else f"nobody ({provider.audit.summary.label})"
 
 
 def _signer(review: Review, provider: ProviderReview, fingerprint: str) -> str:

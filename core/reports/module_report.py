@@ -56,13 +56,13 @@ def explained_calls(listings: Sequence[ModuleListing], key: str) -> Iterator[str
 def _counts(listing: ModuleListing) -> str:
     counts = Counter(each.classified.pinning for each in listing.calls)
     total = f"{len(listing.calls)} module call{'s'[: len(listing.calls) != 1]}"
-    return "; ".join([total, *(f"{counts[each]} {each}" for each in Pinning if counts[each])])
+    return "; ".join([total, *(f"{counts[each]} {each.label}" for each in Pinning if counts[each])])
 
 
 def _call_lines(listed: ListedCall) -> Iterator[str]:
     call, found = listed.call, listed.classified
     kind = f", {found.kind}" if found.kind and found.kind != found.pinning else ""
-    yield f"  {GLYPHS[found.pinning]} {call.path}:{call.line}  {call_name(listed)}  {found.pinning}{kind}"
+    yield f"  {GLYPHS[found.pinning]} {call.path}:{call.line}  {call_name(listed)}  {found.pinning.label}{kind}"
     if call.source:
         version = f"  version {shortened(call.version, _LONGEST)}" if call.version else ""
         yield f"      {redacted_source(call.source)}{version}"

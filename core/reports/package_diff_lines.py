@@ -50,7 +50,7 @@ def package_lines(diff: PackageDiff) -> Iterator[str]:
 
 
 def _of_file(file: FileDiff) -> Iterator[str]:
-    yield f"  {file.change}: {shortened(file.path, _LONGEST)}{_program(file)}{_sizes(file)}{modes_words(file)}"
+    yield f"  {file.change.label}: {shortened(file.path, _LONGEST)}{_program(file)}{_sizes(file)}{modes_words(file)}"
     yield from (f"    {line}" for line in file.lines)
     if file.not_shown:
         yield f"    … {file.not_shown}"

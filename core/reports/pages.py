@@ -74,7 +74,7 @@ PLAIN: Final = Page()
 
 def heads_of(result: RunResult) -> dict[str, Answer]:
     """How the first lines of a report begin, up to the answer that each gives."""
-    return {printed(f"{each.path}: {answer_of(each)}"): answer_of(each) for each in result.files}
+    return {printed(f"{each.path}: {answer_of(each).label}"): answer_of(each) for each in result.files}
 
 
 def on_page(text: str, page: Page, heads: Mapping[str, Answer] | None = None) -> str:
@@ -113,7 +113,7 @@ def _head(piece: str, head: str, answer: Answer) -> str:
     ink = _ANSWERS.get(answer)
     if ink is None or not piece.startswith(head):
         return piece
-    return f"{head.removesuffix(answer)}{_inked(answer, ink, Ink.TITLE)}{piece.removeprefix(head)}"
+    return f"{head.removesuffix(answer.label)}{_inked(answer.label, ink, Ink.TITLE)}{piece.removeprefix(head)}"
 
 
 def _painted(line: str) -> str:

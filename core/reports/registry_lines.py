@@ -99,7 +99,7 @@ def package_lines(compared: RegistryComparison, *, skip_same: bool = False) -> I
         if found and standing not in {PackageComparison.ONLY_FIRST, PackageComparison.ONLY_SECOND}:
             mark = _PACKAGE_MARKS.get(standing, "✗")
             named = "" if standing is PackageComparison.SAME_BYTES else f": {platforms_named(found)}"
-            yield f"{mark} {counted(len(found), 'package')}, {standing}{named}"
+            yield f"{mark} {counted(len(found), 'package')}, {standing.label}{named}"
 
 
 def hash_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iterator[str]:

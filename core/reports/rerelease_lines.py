@@ -45,7 +45,8 @@ def describe_rerelease(found: Rerelease) -> Iterator[DetailLine]:
         ("▲", Severity.WARNING) if found.relation is PackageRelation.SAME_CONTENT else ("✗", Severity.ERROR)
     )
     yield DetailLine(
-        f"{mark} {found.relation}, beside the {found.platform} package of today, which is the most like it", severity
+        f"{mark} {found.relation.label}, beside the {found.platform} package of today, which is the most like it",
+        severity,
     )
     yield from map(DetailLine, package_lines(found.diff))
 
@@ -77,8 +78,8 @@ def signers_words(found: Rerelease) -> str:
     then = next((each.signers for each in reversed(found.states) if each.had_the_old and each.signers), frozenset())
     match found.same_key:
         case SameKey.SAME:
-            return f"signed by {found.same_key} as then: {now}"
+            return f"signed by {found.same_key.label} as then: {now}"
         case SameKey.OTHER:
-            return f"signed by {found.same_key} than then: {now} today, {', '.join(sorted(then))} then"
+            return f"signed by {found.same_key.label} than then: {now} today, {', '.join(sorted(then))} then"
         case _:
             return f"signed by {now} today; who signed then is not known"

@@ -53,10 +53,10 @@ def resolution_lines(made: ResolvedFile) -> Iterator[str]:
 def conflict_words(conflict: ConflictedLockFile) -> str:
     """How several sides came into the file, and where that is seen."""
     if conflict.kind is not ConflictKind.MARKERS:
-        return conflict.kind.value
+        return conflict.kind.label
     places = [f"{each.first}-{each.last}" for each in conflict.hunks]
     more = f" and {len(places) - _NAMED} more" if len(places) > _NAMED else ""
-    return f"{conflict.kind.value} at lines {', '.join(places[:_NAMED])}{more}"
+    return f"{conflict.kind.label} at lines {', '.join(places[:_NAMED])}{more}"
 
 
 def provider_lines(provider: ResolvedProvider) -> Iterator[str]:

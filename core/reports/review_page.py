@@ -56,7 +56,7 @@ def review_page(result: RunResult, *, version: str) -> str:
 
 
 def _lines(result: RunResult, version: str) -> Iterator[str]:
-    answer = _text(answer_of_run(result))
+    answer = _text(answer_of_run(result).label)
     yield "<!doctype html>"
     yield '<html lang="en"><head><meta charset="utf-8">'
     yield f'<meta http-equiv="Content-Security-Policy" content="{_POLICY}">'
@@ -77,7 +77,7 @@ def _source(name: str, location: str) -> str:
 
 
 def _file(file: FileResult, left: int) -> Iterator[str]:
-    yield f"<h2><code>{_text(file.path)}</code>: {_text(answer_of(file))}</h2>"
+    yield f"<h2><code>{_text(file.path)}</code>: {_text(answer_of(file).label)}</h2>"
     yield f"<p>{_text(': '.join(headline_details(file)))}</p>"
     if file.review is not None:
         yield f"<p>Held against: {_text(standards_line(file.review.standards))}</p>"

@@ -56,7 +56,7 @@ def _signature(file: StandardFile) -> str:
         return ""
     if found.counts:
         return f", serial {found.serial}, signed by {found.who}"
-    why = "an older file" if found.replayed else "its age is not known" if found.age_unknown else found.state
+    why = "an older file" if found.replayed else "its age is not known" if found.age_unknown else found.state.label
     return f", its signature does not count: {why}"
 
 

@@ -2,24 +2,24 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
 from typing import Final
 
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values.labels import LabelledEnum
 
 
-class Answer(StrEnum):
+class Answer(LabelledEnum):
     """What a review, or a file without one, comes to; the worst first."""
 
-    UNREADABLE = "Cannot be read"
-    UNWRITTEN = "Could not be written"
+    UNREADABLE = "Cannot be read", "Cannot be read"
+    UNWRITTEN = "Could not be written", "Could not be written"
     """The one thing that can be wrong with a file that could be read and reviewed."""
-    FINDINGS = "Do not commit yet"
-    INCOMPLETE = "Not everything was checked"
-    CHECKING = "Still checking"
-    READING = "Reading"
-    EMPTY = "Locks no provider"
-    GOOD = "Nothing to object to"
+    FINDINGS = "Do not commit yet", "Do not commit yet"
+    INCOMPLETE = "Not everything was checked", "Not everything was checked"
+    CHECKING = "Still checking", "Still checking"
+    READING = "Reading", "Reading"
+    EMPTY = "Locks no provider", "Locks no provider"
+    GOOD = "Nothing to object to", "Nothing to object to"
 
     @property
     def objects(self) -> bool:

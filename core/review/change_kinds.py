@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from enum import StrEnum
 from typing import Final
 
 import msgspec
@@ -14,25 +13,26 @@ from lockwarden.core.review.changes import BaseSide
 from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.review.locked_elsewhere import LockedElsewhere
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 
-class ChangeKind(StrEnum):
+class ChangeKind(LabelledEnum):
     """The classes of changes, by weight."""
 
-    HASHES_SWAPPED = "hashes swapped"
-    PROTECTION_REMOVED = "protection removed"
-    VERSION_DOWN = "version down"
-    NEW_SIGNER = "new signer"
-    NEW_PROVIDER = "new provider"
-    NEAR_NAME = "near name"
-    REGISTRY_MOVED = "registry moved"
-    UPGRADE = "version up"
-    PLATFORMS_ADDED = "platforms added"
-    HASHES_ADDED = "hashes added"
-    HASHES_REMOVED = "hashes removed"
-    CONSTRAINTS_CHANGED = "constraints changed"
+    HASHES_SWAPPED = "hashes swapped", "hashes swapped"
+    PROTECTION_REMOVED = "protection removed", "protection removed"
+    VERSION_DOWN = "version down", "version down"
+    NEW_SIGNER = "new signer", "new signer"
+    NEW_PROVIDER = "new provider", "new provider"
+    NEAR_NAME = "near name", "near name"
+    REGISTRY_MOVED = "registry moved", "registry moved"
+    UPGRADE = "version up", "version up"
+    PLATFORMS_ADDED = "platforms added", "platforms added"
+    HASHES_ADDED = "hashes added", "hashes added"
+    HASHES_REMOVED = "hashes removed", "hashes removed"
+    CONSTRAINTS_CHANGED = "constraints changed", "constraints changed"
 
     @property
     def weight(self) -> int:

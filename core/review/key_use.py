@@ -91,7 +91,7 @@ def key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
 def why_no_key(answer: SourceAnswer) -> str:
     """Why an origin registry's answer has no key, or none whose signature counts; a part of a sentence."""
     if answer.outcome is not Outcome.ANSWERED:
-        return f"{answer.outcome}{f', {answer.detail}' if answer.detail else ''}"
+        return f"{answer.outcome.label}{f', {answer.detail}' if answer.detail else ''}"
     reasons = dict.fromkeys(each.conclusion.reason for each in answer.signatures if each.conclusion.reason)
     return "; ".join(reasons) or "the registry offers none"
 

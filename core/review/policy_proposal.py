@@ -67,7 +67,7 @@ def _key_blocks(
         key = keys.get(fingerprint)
         if key is not None:
             comments += [f"Claims to be {name}" for name in key.user_ids[:_MOST_CLAIMS]]
-            comments.append(f"{key.algorithm}, {key.state} on that day")
+            comments.append(f"{key.algorithm}, {key.state.label} on that day")
             owner = next((name.strip() for name in key.user_ids if name.strip()), "")
             settings += [("owner", reveal(owner)[:LONGEST_OWNER])] if owner else []
         mixed = {_namespace(each.entry.address) for each in entries if fingerprint not in each.signers}

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
-from enum import StrEnum
 from functools import cached_property
 from typing import Final
 
@@ -21,28 +20,29 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 
-class PackageComparison(StrEnum):
+class PackageComparison(LabelledEnum):
     """How the package of one platform at one registry stands to that at the other."""
 
-    SAME_BYTES = "same bytes"
-    SAME_CONTENT = "same content in another archive"
-    OTHER_CONTENT = "other content"
-    OTHER_ARCHIVE = "another archive, whose content was not compared"
-    ONLY_FIRST = "only at the first"
-    ONLY_SECOND = "only at the second"
-    UNKNOWN = "not known"
+    SAME_BYTES = "same bytes", "same bytes"
+    SAME_CONTENT = "same content in another archive", "same content in another archive"
+    OTHER_CONTENT = "other content", "other content"
+    OTHER_ARCHIVE = "another archive, whose content was not compared", "another archive, whose content was not compared"
+    ONLY_FIRST = "only at the first", "only at the first"
+    ONLY_SECOND = "only at the second", "only at the second"
+    UNKNOWN = "not known", "not known"
 
 
-class Likeness(StrEnum):
+class Likeness(LabelledEnum):
     """How something stands at the one registry to the same at the other."""
 
-    SAME = "same"
-    OTHER = "other"
-    UNKNOWN = "not known"
+    SAME = "same", "same"
+    OTHER = "other", "other"
+    UNKNOWN = "not known", "not known"
 
 
 _DIFFERENT: Final = frozenset(PackageComparison) - {PackageComparison.SAME_BYTES, PackageComparison.UNKNOWN}

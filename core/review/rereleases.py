@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from datetime import datetime
-from enum import StrEnum
 from typing import Final
 
 import msgspec
@@ -16,6 +15,7 @@ from lockwarden.core.review.backfill_sightings import Sighting
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
@@ -23,12 +23,12 @@ MOST_CANDIDATES: Final = 8
 """Packages of today that an old one is held against, to find the one that is most like it."""
 
 
-class PackageRelation(StrEnum):
+class PackageRelation(LabelledEnum):
     """How one package stands to another."""
 
-    SAME_BYTES = "the same bytes"
-    SAME_CONTENT = "another archive with the same files"
-    OTHER_CONTENT = "other files"
+    SAME_BYTES = "the same bytes", "the same bytes"
+    SAME_CONTENT = "another archive with the same files", "another archive with the same files"
+    OTHER_CONTENT = "other files", "other files"
 
     @classmethod
     def of(cls, before: Hash, after: Hash, before_h1: Hash | None, after_h1: Hash | None) -> PackageRelation:
@@ -38,12 +38,12 @@ class PackageRelation(StrEnum):
         return cls.SAME_CONTENT if before_h1 is not None and before_h1 == after_h1 else cls.OTHER_CONTENT
 
 
-class SameKey(StrEnum):
+class SameKey(LabelledEnum):
     """Whether the same keys signed both."""
 
-    SAME = "the same key"
-    OTHER = "another key"
-    UNKNOWN = "not known by whom"
+    SAME = "the same key", "the same key"
+    OTHER = "another key", "another key"
+    UNKNOWN = "not known by whom", "not known by whom"
 
 
 class OriginState(Struct, frozen=True, kw_only=True):

@@ -158,9 +158,9 @@ def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
         case SignatureState.GOOD:
             state = "the signature is good"
         case SignatureState.EXPIRED_KEY | SignatureState.EXPIRED_SIGNATURE if observation.valid_when_signed:
-            state = f"{observation.state}, valid when it signed"
+            state = f"{observation.state.label}, valid when it signed"
         case _:
-            state = f"{observation.state}"
+            state = observation.state.label
     text = f"{_place(observation.document, observation.line)} is signed{when} by {observation.key_id}: {state}"
     evidence = [f"key {fingerprint_groups(observation.fingerprint)}"]
     if observation.signing_fingerprint not in {"", observation.fingerprint}:

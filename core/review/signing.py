@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
-
 from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.policy.pins import documents_read
+from lockwarden.core.values.labels import LabelledEnum
 
 
-class Signing(StrEnum):
+class Signing(LabelledEnum):
     """Whether a release is signed, as far as its origin registry was heard."""
 
-    SIGNED = "signed"
-    UNSIGNED = "unsigned"
+    SIGNED = "signed", "signed"
+    UNSIGNED = "unsigned", "unsigned"
     """The origin's lists were read, and no signature over one of them counts."""
-    UNKNOWN = "not known"
+    UNKNOWN = "not known", "not known"
     """The origin was not asked, did not answer, or gave no list: that says nothing about signatures."""
 
 

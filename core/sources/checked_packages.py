@@ -100,5 +100,5 @@ class PackageReports(Struct, frozen=True, kw_only=True):
 
 def _word(facts: PackageFacts) -> str:
     if facts.outcome is not Outcome.ANSWERED:
-        return facts.outcome.value
+        return facts.outcome.label
     return "refused" if facts.client_refusal else "hashed" if facts.h1s else "not hashed"

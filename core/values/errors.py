@@ -39,10 +39,10 @@ Messages never hold secrets: user information and queries are cut from URLs befo
 
 from __future__ import annotations
 
-from enum import StrEnum
 from typing import TYPE_CHECKING, Final, Self
 
 from lockwarden.core.values.archive_faults import ArchiveFault
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.problem_codes import ProblemCode
 
 if TYPE_CHECKING:
@@ -185,19 +185,19 @@ class SaveError(LockwardenError):
     """A file could not be written; the old one is still whole."""
 
 
-class Stage(StrEnum):
+class Stage(LabelledEnum):
     """The request of a source during which something went wrong."""
 
-    DISCOVERY = "service discovery"
-    VERSIONS = "list of versions"
-    METADATA = "package metadata"
-    SUMS = "SHA256SUMS"
-    SIGNATURE = "signature"
-    PACKAGE = "package"
-    INDEX = "mirror index"
-    ARCHIVES = "mirror archives"
-    FOLDER = "folder"
-    CREDENTIALS = "credentials"
+    DISCOVERY = "service discovery", "service discovery"
+    VERSIONS = "list of versions", "list of versions"
+    METADATA = "package metadata", "package metadata"
+    SUMS = "SHA256SUMS", "SHA256SUMS"
+    SIGNATURE = "signature", "signature"
+    PACKAGE = "package", "package"
+    INDEX = "mirror index", "mirror index"
+    ARCHIVES = "mirror archives", "mirror archives"
+    FOLDER = "folder", "folder"
+    CREDENTIALS = "credentials", "credentials"
 
 
 class SourceError(LockwardenError):

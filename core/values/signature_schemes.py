@@ -10,6 +10,8 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.values.labels import LabelledEnum
+
 
 class SignatureScheme(StrEnum):
     """How a signature was made, which says what can be known of its maker."""
@@ -44,34 +46,34 @@ class SignedKind(StrEnum):
     APPROVALS = "approvals"
 
 
-class EvidenceState(StrEnum):
+class EvidenceState(LabelledEnum):
     """What came of checking one signature that is not GPG's."""
 
-    GOOD = "good"
-    NO_KNOWN_KEY = "no known key"
+    GOOD = "good", "good"
+    NO_KNOWN_KEY = "no known key", "no known key"
     """No key that the policy names made it, as far as can be told."""
-    BAD = "bad signature"
+    BAD = "bad signature", "bad signature"
     """It fails under the very key that it names."""
-    MALFORMED = "malformed"
-    UNSUPPORTED = "unsupported"
-    SOMETHING_ELSE = "of something else"
+    MALFORMED = "malformed", "malformed"
+    UNSUPPORTED = "unsupported", "unsupported"
+    SOMETHING_ELSE = "of something else", "of something else"
     """The signature is right, and what it signs is not what it lies beside."""
-    KEY_EXPIRED = "key expired"
-    KEY_NOT_YET_VALID = "key not yet valid"
-    KEY_REVOKED = "key revoked"
-    CERTIFICATE_NOT_VALID = "certificate not valid at signing"
-    IDENTITY_MISMATCH = "identity mismatch"
-    LOG_PROOF_MISSING = "log proof missing"
-    LOG_UNKNOWN = "log unknown"
+    KEY_EXPIRED = "key expired", "key expired"
+    KEY_NOT_YET_VALID = "key not yet valid", "key not yet valid"
+    KEY_REVOKED = "key revoked", "key revoked"
+    CERTIFICATE_NOT_VALID = "certificate not valid at signing", "certificate not valid at signing"
+    IDENTITY_MISMATCH = "identity mismatch", "identity mismatch"
+    LOG_PROOF_MISSING = "log proof missing", "log proof missing"
+    LOG_UNKNOWN = "log unknown", "log unknown"
 
 
-class LogState(StrEnum):
+class LogState(LabelledEnum):
     """Whether a public log was shown to hold the signature."""
 
-    VERIFIED = "verified"
-    NONE = "none"
+    VERIFIED = "verified", "verified"
+    NONE = "none", "none"
     """The signature came with no entry of a log."""
-    NOT_CHECKED = "not checked"
+    NOT_CHECKED = "not checked", "not checked"
     """It came with one, which nobody looked at."""
 
 

@@ -12,39 +12,40 @@ from typing import Final, assert_never
 from msgspec import Struct
 
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.labels import LabelledEnum
 
 DOES_NOT_FIT: Final = "it does not fit this document"
 """The detail of a signature that is bad because it is over something else."""
 
 
-class SignatureState(StrEnum):
+class SignatureState(LabelledEnum):
     """What one offered key block says about the signature.
 
     Several things may be wrong at once; the state names the first in the clients' order: wrong, revoked, key expired,
     signature expired.
     """
 
-    GOOD = "good"
-    EXPIRED_KEY = "expired key"
+    GOOD = "good", "good"
+    EXPIRED_KEY = "expired key", "expired key"
     """The signature is right; the key or subkey that made it has expired since, or was made in the future."""
-    EXPIRED_SIGNATURE = "expired signature"
+    EXPIRED_SIGNATURE = "expired signature", "expired signature"
     """The signature is right and limited in time, and its time is over or has not come."""
-    REVOKED = "revoked key"
+    REVOKED = "revoked key", "revoked key"
     """The signature is right; the key, the subkey that made it, or every user ID of the key was revoked."""
-    BAD = "bad signature"
+    BAD = "bad signature", "bad signature"
     """The key is there, and did not sign this document, or not so that anybody may rely on it."""
-    UNKNOWN_ISSUER = "unknown issuer"
+    UNKNOWN_ISSUER = "unknown issuer", "unknown issuer"
     """No key in the block made the signature, or the one that did may not sign. The clients go on to the next block."""
-    UNDECODABLE_KEY = "undecodable key"
-    UNDECODABLE_SIGNATURE = "undecodable signature"
+    UNDECODABLE_KEY = "undecodable key", "undecodable key"
+    UNDECODABLE_SIGNATURE = "undecodable signature", "undecodable signature"
 
 
-class KeyState(StrEnum):
+class KeyState(LabelledEnum):
     """Whether a primary key is in force today; one that was made in the future counts as expired, as in the clients."""
 
-    VALID = "valid"
-    EXPIRED = "expired"
-    REVOKED = "revoked"
+    VALID = "valid", "valid"
+    EXPIRED = "expired", "expired"
+    REVOKED = "revoked", "revoked"
 
 
 class KeyValidity(Struct, frozen=True, kw_only=True):

@@ -1,38 +1,30 @@
-"""What a real audit advises, as the screen has it: keys, and no word of the command line."""
+"""Hints from a real audit reach the TUI with their action."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator
+import os
+from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
 
-from end_to_end.configuring import run
-from servers.installed import Lockwarden
+from fakes.driving import Driver, drive
 
+from lockwarden.cli.on_screen import ReviewOnScreen, app_for
+from lockwarden.core.engine.options import GivenOptions, read_options
+from lockwarden.core.engine.runtime import Runtime
+from lockwarden.core.sources.offline import ASK
+from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.render.advice import on_screen
 
-COMMAND_LINE = re.compile(r"(?<![\w-])--[a-z][a-z-]+|\blockwarden (?:lock|check|config|keys)\b")
 
+def test_offline_audit_shows_the_tui_hint(folder: Path) -> None:
+    given = GivenOptions(source=("direct",), offline=True)
+    options = read_options(given, directory=folder, current=Platform("linux", "amd64"))
+    runtime = Runtime(environ={"PATH": os.environ["PATH"]}, now=lambda: datetime.now(UTC), cache_folder=None)
 
-def sentences(value: Any) -> Iterator[str]:
-    """Every text in a JSON report."""
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, dict):
-        for each in value.values():
-            yield from sentences(each)
-    elif isinstance(value, list):
-        for each in value:
-            yield from sentences(each)
+    async def scenario(driver: Driver) -> None:
+        await driver.settle()
+        await driver.until_shown(on_screen(ASK))
+        assert ASK not in "\n".join(driver.lines)
 
-
-def test_what_an_audit_without_the_network_advises_names_keys_on_the_screen(
-    lockwarden: Lockwarden, folder: Path
-) -> None:
-    done = run(lockwarden, "check", "--offline", "--format", "json", folder=folder)
-    told = {each for each in sentences(done.report["lock_files"]) if COMMAND_LINE.search(each)}
-    assert len(told) > 1
-    shown = {each: on_screen(each) for each in told}
-    assert [each for each in shown.values() if COMMAND_LINE.search(each)] == []
-    assert any("begin the review anew with the network" in each for each in shown.values())
+    review = ReviewOnScreen(paths=(folder / ".terraform.lock.hcl",), options=options, runtime=runtime)
+    drive(app_for(review), scenario, size=(200, 50))

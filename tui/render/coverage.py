@@ -67,14 +67,16 @@ def _table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
     if room < _NARROWEST:
         for row in matrix.rows:
             for each in row:
-                yield from sentence(STANDINGS[each.standing], f"{each.platform} from {each.source}: {each.word}", width)
+                yield from sentence(
+                    STANDINGS[each.standing], f"{each.platform} from {each.source}: {each.label}", width
+                )
         return
     if matrix.rows:
         yield Content(" " * _PLATFORM) + _cells([(each.id, QUIET) for each in matrix.sources], room)
     for row in matrix.rows:
         platform = shorten(str(row[0].platform), _PLATFORM - 2)
         head = Content(platform).pad_right(_PLATFORM - cells(platform))
-        marks = [(f"{STANDINGS[each.standing].glyph} {each.word}", STANDINGS[each.standing].style) for each in row]
+        marks = [(f"{STANDINGS[each.standing].glyph} {each.label}", STANDINGS[each.standing].style) for each in row]
         yield head + _cells(marks, room)
 
 

@@ -87,7 +87,7 @@ def _hash_detail(
     yield from _kept(kept, width)
     yield from _disposition(row, width)
     for number, observation in enumerate(row.observations, 1):
-        yield from heading(f"Observation {number} of {len(row.observations)}: {observation.kind}", width)
+        yield from heading(f"Observation {number} of {len(row.observations)}: {observation.kind.label}", width)
         yield from _observation(observation, width)
     if provider.audit is not None:
         yield from _packages(provider.audit, row, width)
@@ -132,12 +132,12 @@ def _observation(observation: Observation, width: int) -> Iterator[Content]:
         case SignedBy():
             yield from _signed(observation, width)
         case ReportedByRegistry():
-            yield from labelled("listed in", str(observation.shape), width)
+            yield from labelled("listed in", observation.shape.label, width)
             yield from _document(observation.document, observation.line, observation.file_name, width)
         case ReportedByTrustedMirror() | ListedByMirror():
             yield from _document(observation.document, None, "", width)
         case ComputedLocally():
-            where = spaced(plain(str(observation.basis)), linked(observation.location), gap=1)
+            where = spaced(plain(observation.basis.label), linked(observation.location), gap=1)
             yield from labelled("computed from", where, width)
             if observation.package_zh is not None:
                 yield from labelled("archive", observation.package_zh.text, width)
@@ -153,7 +153,7 @@ def _signed(observation: SignedBy, width: int) -> Iterator[Content]:
     yield from labelled("key", fingerprint_groups(observation.fingerprint), width)
     if observation.signing_fingerprint not in {"", observation.fingerprint}:
         yield from labelled("signing subkey", fingerprint_groups(observation.signing_fingerprint), width)
-    yield from labelled("signature", f"{observation.scheme}: {observation.state}", width)
+    yield from labelled("signature", f"{observation.scheme}: {observation.state.label}", width)
     yield from labelled("signed on", _day(observation.signed_at), width)
     yield from labelled("valid then", _yes(observation.valid_when_signed), width)
     yield from _document(observation.document, observation.line, observation.file_name, width)
@@ -161,12 +161,12 @@ def _signed(observation: SignedBy, width: int) -> Iterator[Content]:
 
 def _other_signature(seen: SeenSignature, width: int) -> Iterator[Content]:
     yield from labelled("signer", seen.signer.name or "not said", width)
-    yield from labelled("signature", f"{seen.scheme}: {seen.state}", width)
+    yield from labelled("signature", f"{seen.scheme}: {seen.state.label}", width)
     if seen.detail:
         yield from labelled("because", seen.detail, width)
     yield from labelled("named by", seen.rule or "no rule of the policy, so that it counts for nothing", width)
     yield from labelled("signed on", _day(seen.signed_at) if seen.signed_at else "no time is proven", width)
-    yield from labelled("log", str(seen.log), width)
+    yield from labelled("log", seen.log.label, width)
     yield from labelled("document", f"{seen.document.kind} {seen.document.digest}", width)
     yield from labelled("found at", seen.found_at, width)
     for name, value in seen.claims:
@@ -189,7 +189,7 @@ def _packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
     for answer in audit.source_answers:
         for facts in sorted(answer.packages, key=lambda each: by_popularity(each.platform)):
             if facts.platform in row.platforms or row.hash in facts.hashes:
-                yield from heading(f"Package at {answer.source.kind}", width)
+                yield from heading(f"Package at {answer.source.kind.label}", width)
                 yield from _package(answer, facts, width)
 
 
@@ -197,7 +197,7 @@ def _package(answer: SourceAnswer, facts: PackageFacts, width: int) -> Iterator[
     look = OUTCOMES[facts.outcome]
     yield from labelled("source", answer.source.id, width)
     yield from labelled("platform", str(facts.platform), width)
-    told = f"{look.glyph} {facts.outcome}{f': {on_screen(facts.detail)}' if facts.detail else ''}"
+    told = f"{look.glyph} {facts.outcome.label}{f': {on_screen(facts.detail)}' if facts.detail else ''}"
     yield from labelled("outcome", plain(told, look.style), width)
     for name, value in (
         ("location", facts.location),
@@ -213,7 +213,7 @@ def _package(answer: SourceAnswer, facts: PackageFacts, width: int) -> Iterator[
 
 def _chain(answer: SourceAnswer, chain: OciChain, width: int) -> Iterator[Content]:
     """The way through an OCI registry, step by step."""
-    yield from heading(f"Chain at {answer.source.kind}", width)
+    yield from heading(f"Chain at {answer.source.kind.label}", width)
     yield from labelled("source", answer.source.id, width)
     if chain.platform is not None:
         yield from labelled("platform", str(chain.platform), width)
@@ -233,7 +233,7 @@ def provider_detail(
     rows = [*hanging(Content(""), entry_line(provider), width), *_provider(provider, width, standards)]
     for answer in () if provider.audit is None else provider.audit.source_answers:
         if answer.token_hosts:
-            rows += [*heading(f"Token for {answer.source.kind}", width)]
+            rows += [*heading(f"Token for {answer.source.kind.label}", width)]
             rows += [
                 *labelled("source", answer.source.id, width),
                 *labelled("sent to", token_words(answer), width),
@@ -261,7 +261,7 @@ def _provider(provider: ProviderReview, width: int, standards: Standards) -> Ite
         was = "not known: the lock file cannot be read" if side.unreadable else was
         yield from labelled("before", spaced(plain(was), plain(f"at {side.name}"), gap=1), width)
     if provider.audit is not None and provider.audit.summary is not None:
-        yield from labelled("a client would say", str(provider.audit.summary), width)
+        yield from labelled("a client would say", provider.audit.summary.label, width)
     yield from problems(provider, width)
     if provider.audit is None:
         return
@@ -269,7 +269,7 @@ def _provider(provider: ProviderReview, width: int, standards: Standards) -> Ite
     yield from sources(provider, width)
     for answer in provider.audit.source_answers:
         where = answer.source.location if answer.source.location != answer.source.id else ""
-        yield from labelled(answer.source.kind, spaced(plain(answer.source.id), linked(where)), width)
+        yield from labelled(answer.source.kind.label, spaced(plain(answer.source.id), linked(where)), width)
     for key, told in keys_offered(provider.audit):
         yield from heading("Signing key", width)
         yield from _key(key, told, width)

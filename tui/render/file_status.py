@@ -17,7 +17,7 @@ from lockwarden.tui.render.text import cells
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.session import Session, decisions_of, status_of
 
-ANSWER_WIDTH: Final = max(len(each) for each in Answer)
+ANSWER_WIDTH: Final = max(len(each.label) for each in Answer)
 
 
 class FileLine(Struct, frozen=True, kw_only=True):

@@ -64,7 +64,7 @@ def columns_for(width: int, longest: int, summary: FilesSummary, most_counts: in
     drift = drift if summary.drifting else 0
     answer = ANSWER_WIDTH
     if most_counts is not None:
-        answer = max((len(each) for each in summary.numbers if each is not Answer.UNREADABLE), default=answer)
+        answer = max((len(each.label) for each in summary.numbers if each is not Answer.UNREADABLE), default=answer)
     taken = 2 + sum(each + _GAP for each in (answer, changed, unwritten, drift) if each)
     if most_counts is not None:
         counts = most_counts if longest + taken + most_counts + _GAP <= width else min(counts, most_counts)
@@ -84,7 +84,7 @@ def file_line(line: FileLine, columns: Columns, width: int, name: str = "") -> C
     style = "bold" if line.status.objects else ""
     path = Content.styled(shorten_middle(name or shown_path(line.path), columns.path), style)
     head = Content.assemble((look.glyph, look.style), " ", _padded(path, columns.path), " " * _GAP)
-    answer = Content.styled(line.status, look.style)
+    answer = Content.styled(line.status.label, look.style)
     if line.reason:
         reason = shorten(f": {line.reason}", width - head.cell_length - answer.cell_length)
         return head + answer + Content(reason)
@@ -138,7 +138,7 @@ def render_summary(summary: FilesSummary, width: int, *, chosen: str = "", chang
     Each count can be clicked; the one that is `chosen` is drawn the other way round.
     """
     worst = summary.worst
-    parts = [Content.styled(worst, f"bold {STYLES[ANSWERS[worst].hue]}".strip())]
+    parts = [Content.styled(worst.label, f"bold {STYLES[ANSWERS[worst].hue]}".strip())]
     for status, number in summary.numbers.items():
         told = f"{ANSWERS[status].glyph} {number:,} {_WORDS[status]}"
         parts.append(_clickable(told, ANSWERS[status].style, {LISTS: str(status)}, chosen=chosen == status))
@@ -193,7 +193,7 @@ def render_file(files: Files, width: int) -> Content:
     if session.review is None:
         return lines(*hanging(Content(""), path, width), Content("It has not been read yet"))
     status = status_of(session, running=files.progress.running)
-    answer = Content.styled(status, f"bold {ANSWERS[status].style}".strip())
+    answer = Content.styled(status.label, f"bold {ANSWERS[status].style}".strip())
     told = [
         _clickable(each.text, each.look.style, {FILTERS: each.filter} if each.filter else {}, chosen=False)
         for each in counts_of(session.review)

@@ -19,6 +19,7 @@ from lockwarden.core.reports.meanings import SUBJECTS
 from lockwarden.core.review.answers import Answer
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 from lockwarden.tui.render.advice import with_keys
 from lockwarden.tui.render.styles import DASH, REMOVED
@@ -183,4 +184,6 @@ def _with_keys(words: Words) -> Words:
 
 
 def _words(table: Mapping[_Word, str]) -> Words:
-    return tuple((str(word), meaning) for word, meaning in table.items())
+    return tuple(
+        (word.label if isinstance(word, LabelledEnum) else str(word), meaning) for word, meaning in table.items()
+    )

@@ -48,4 +48,4 @@ def _all(provider: ProviderReview, row: HashRow | None) -> Iterator[tuple[str, s
             if row is not None and (facts.platform in row.platforms or row.hash in facts.hashes):
                 yield f"package for {facts.platform}", facts.location
         if answer.source.kind is SourceKind.NETWORK_MIRROR:
-            yield str(answer.source.kind), answer.source.location
+            yield answer.source.kind.label, answer.source.location

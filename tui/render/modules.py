@@ -61,7 +61,7 @@ def entry_rows(entry: ReadingProblem | ListedCall, width: int) -> Content:
     found = entry.classified
     look = CLASSES[found.pinning]
     kind = f", {found.kind}" if found.kind and found.kind != found.pinning else ""
-    said = Content.styled(f"{found.pinning}{kind}", look.style)
+    said = Content.styled(f"{found.pinning.label}{kind}", look.style)
     name = plain(shorten_start(call_name(entry), max(_LEFT, width - said.cell_length - 4)), "bold")
     state, word = state_of(entry)
     status = Content.assemble(glyph(state), " ", (word, state.style)) if word else Content("")
@@ -101,7 +101,7 @@ def summary_line(state: ModulesState, width: int) -> Content:
     if listing.problems:
         parts.append(Content.styled(f"✗ {len(listing.problems)} not read", TONES[Tone.AGAINST].style))
     parts += [
-        Content.styled(f"{CLASSES[each].glyph} {counts[each]} {each}", CLASSES[each].style)
+        Content.styled(f"{CLASSES[each].glyph} {counts[each]} {each.label}", CLASSES[each].style)
         for each in Pinning
         if counts[each]
     ]
@@ -125,7 +125,7 @@ def call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator
     if call.version:
         yield from labelled("Version", call.version, width)
     kind = f", {found.kind}" if found.kind and found.kind != found.pinning else ""
-    yield from labelled("Class", Content.styled(f"{look.glyph} {found.pinning}{kind}", look.style), width)
+    yield from labelled("Class", Content.styled(f"{look.glyph} {found.pinning.label}{kind}", look.style), width)
     yield from labelled("", plain(on_screen(found.reason), QUIET), width)
     if listed.installed is not None:
         yield from labelled("Installed", _installed(listed), width)
@@ -151,7 +151,7 @@ def call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator
 def _installed(listed: ListedCall) -> str:
     version = f" {listed.version}" if listed.version else ""
     where = f" in {listed.folder}" if listed.folder and listed.installed is not InstalledState.NOT_INSTALLED else ""
-    return f"{listed.installed}{version}{where}"
+    return f"{listed.installed.label}{version}{where}"
 
 
 def _accepted(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:

@@ -52,7 +52,7 @@ def other_row(signing: OtherSigning, width: int) -> Content:
     """One signature: by whom, its scheme, what came of it and for whom it is."""
     seen = signing.signature
     name = "unknown key" if seen.state is EvidenceState.NO_KNOWN_KEY else seen.signer.name or "unknown signer"
-    told = f"{'named by the policy' if seen.counts else seen.state}, {provider_name(signing.address)}"
+    told = f"{'named by the policy' if seen.counts else seen.state.label}, {provider_name(signing.address)}"
     return list_row(_look(signing), name, seen.scheme, told, width)
 
 
@@ -89,7 +89,7 @@ def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
     yield from labelled("document", f"{seen.document.kind} {seen.document.digest}", width)
     yield from labelled("found at", seen.found_at, width)
     yield from labelled("time", f"{seen.signed_at:%Y-%m-%d %H:%M} UTC" if seen.signed_at else "none is proven", width)
-    yield from labelled("log", str(seen.log), width)
+    yield from labelled("log", seen.log.label, width)
     for name, value in seen.claims:
         yield from labelled("signer states", f"{name}: {value}", width)
     yield from heading("Trust", width)

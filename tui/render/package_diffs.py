@@ -19,7 +19,7 @@ def package_difference(diff: PackageDiff) -> tuple[DiffLine, ...]:
 def _of_file(file: FileDiff) -> Iterator[DiffLine]:
     sizes = [str(each.size) for each in (file.before, file.after) if each is not None and each.size is not None]
     told = f", {' → '.join(sizes)} bytes" if sizes else ""
-    yield DiffLine(Sign.FILE, f"{file.change}: {file.path}{told}")
+    yield DiffLine(Sign.FILE, f"{file.change.label}: {file.path}{told}")
     for line in file.lines:
         if line.startswith("@"):
             yield DiffLine(Sign.PLACE, line)

@@ -187,12 +187,12 @@ def keys_offered(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
         for signature in answer.signatures:
             for judgement in signature.judgements:
                 if judgement.fingerprint:
-                    told = f"{signature.document.name}: {judgement.state}"
+                    told = f"{signature.document.name}: {judgement.state.label}"
                     said.setdefault(judgement.fingerprint, []).append(told)
     seen = {key.fingerprint: key for answer in audit.source_answers for key in answer.keys}
     for fingerprint, key in seen.items():
         signed = dict.fromkeys(said.get(fingerprint, ["offered, signed nothing here"]))
-        yield key, ", ".join([f"{key.state} key", *signed])
+        yield key, ", ".join([f"{key.state.label} key", *signed])
 
 
 def remarks(about_file: Iterable[Remark], width: int) -> Iterator[Content]:

@@ -58,7 +58,7 @@ def key_row(use: KeyUse, policy: Policy, width: int) -> Content:
     distrusted = is_distrusted(policy, use)
     look = _ALARM if distrusted else KEYS[key.state]
     states = ["not trusted"] if distrusted else ["trusted"] if is_trusted(policy, use) else []
-    states += [] if key.state is KeyState.VALID else [str(key.state)]
+    states += [] if key.state is KeyState.VALID else [key.state.label]
     made = sum(signing.made_here and signing.state is not SignatureState.BAD for signing in use.signings)
     told = ", ".join([*states, f"signed {made}" if made else "signed nothing"])
     return list_row(look, _owner(key), key.key_id, told, width)
@@ -143,7 +143,7 @@ def _now(use: KeyUse) -> str:
         return "yes"
     states = {KeyState.REVOKED: SignatureState.REVOKED, KeyState.EXPIRED: SignatureState.EXPIRED_KEY}
     why = next((each.detail for each in use.signings if each.state is states[use.key.state] and each.detail), "")
-    return f"no, {use.key.state}{f': {why}' if why else ''}"
+    return f"no, {use.key.state.label}{f': {why}' if why else ''}"
 
 
 def _trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
@@ -176,11 +176,11 @@ def _signing(signing: SignedByKey, use: KeyUse, width: int) -> Iterator[Content]
     what = f"{provider_name(signing.address)} {signing.version}"
     document = f"{signing.document} of {signing.source}"
     if not signing.made_here:
-        why = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state}"
+        why = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state.label}"
         yield from sentence(_ASIDE, f"{what}: offered, and did not sign {document}{why}", width)
         return
     look = _SIGNATURES.get(signing.state, _ALARM)
-    state = "good signature" if signing.state is SignatureState.GOOD else str(signing.state)
+    state = "good signature" if signing.state is SignatureState.GOOD else signing.state.label
     why = f", {signing.detail}" if signing.detail else ""
     yield from sentence(look, f"{what}: {state}{why}, on {document}", width)
     if signing.state is SignatureState.BAD:

@@ -81,7 +81,7 @@ def _said(source_answers: list[SourceAnswer]) -> tuple[Look, str]:
     worst = next(each for each in reversed(Outcome) if outcomes[each])
     if worst is Outcome.ANSWERED:
         return OUTCOMES[worst], f"answered for {counted(len(source_answers), 'provider')}"
-    parts = [f"{outcomes[each]} {each}" for each in Outcome if outcomes[each]]
+    parts = [f"{outcomes[each]} {each.label}" for each in Outcome if outcomes[each]]
     detail = next(
         (answer.detail for answer in source_answers if answer.outcome is worst and answer.detail),
         "",
@@ -92,7 +92,7 @@ def _said(source_answers: list[SourceAnswer]) -> tuple[Look, str]:
 def drawn_source(line: SourceLine, width: int, selected: str) -> Content:
     """A source: what and where it is, what it said last, what the configuration says, who is asked for here."""
     name = plain(shorten(line.ref.id, width // 2), "bold")
-    kind = plain("" if line.ref.kind == line.ref.id else line.ref.kind, QUIET)
+    kind = plain("" if line.ref.kind == line.ref.id else line.ref.kind.label, QUIET)
     room = width - name.cell_length - kind.cell_length - 6
     place = plain(shorten(line.ref.location, room)) if room > 8 and line.ref.location != line.ref.id else Content("")
     said = next(sentence(line.look, line.said, max(10, width - 4)))

@@ -130,7 +130,7 @@ def of_answer(provider: ProviderReview, answer: SourceAnswer) -> tuple[Look, str
         own = (each for each in provider.problems if each.source == answer.source.id)
         worst = next((each for each in own if each.severity is Severity.ERROR), None)
         return (Look("✗", Hue.BAD), meaning_of(worst.code).name) if worst else (OUTCOMES[answer.outcome], "")
-    return OUTCOMES[answer.outcome], str(answer.outcome)
+    return OUTCOMES[answer.outcome], answer.outcome.label
 
 
 def of_row(row: HashRow, *, waiting: bool = False) -> tuple[Look, str]:

@@ -83,7 +83,7 @@ class ReviewDrawing:
             return
         answer = now.review.answer_while(running=now.progress.running)
         counts = (*unwritten_count(decisions_of(now)), *counts_of(now.review))
-        told = AnswerText(answer, styles.ANSWERS[answer].hue, counts, state.filter)
+        told = AnswerText(answer.label, styles.ANSWERS[answer].hue, counts, state.filter)
         self._screen.query_one(AnswerLine).answer = told
         self._filter_line(now.review, state)
 

@@ -7,7 +7,7 @@ from textual.reactive import Reactive
 from textual.screen import Screen
 from textual.widget import Widget
 
-from lockwarden.tui.render.advice import with_keys
+from lockwarden.tui.render.advice import on_screen, with_keys
 from lockwarden.tui.screens.review_app import ReviewApp, app_of
 from lockwarden.tui.widgets.notice import Notice
 
@@ -67,7 +67,7 @@ class SpeakingScreen(Screen[None]):
 
     def _refuse(self, action: str, reason: str) -> None:
         """Say why an action does nothing, for as long as that is true."""
-        self.say(with_keys(reason))
+        self.say(with_keys(on_screen(reason)))
         self._refused = (action, reason)
 
     def refresh_bindings(self) -> None:

@@ -85,7 +85,7 @@ class ProviderSummary(Widget):
         key = keys[0]
         name = key.user_ids[0] if key.user_ids else "no user ID"
         id_ = fingerprint_groups(key.key_id) if width >= 40 else key.key_id[-8:]
-        state = "" if key.state is KeyState.VALID else f"{KEYS[key.state].glyph} {key.state}"
+        state = "" if key.state is KeyState.VALID else f"{KEYS[key.state].glyph} {key.state.label}"
         more = f"+{counted(len(keys) - 1, 'key')}" if len(keys) > 1 else ""
         room = width - len(id_) - len(state) - len(more) - 2 * (1 + bool(state) + bool(more))
         trust = _trust(trusts[key], room)

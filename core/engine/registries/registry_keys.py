@@ -89,7 +89,7 @@ def _of_file(path: Path, verifier: SignatureVerifier) -> Iterator[MetadataFindin
         yield _found(Severity.ERROR, f"no client can use it: {defect}")
     for key in keys:
         if key.state is not KeyState.VALID:
-            yield _found(Severity.WARNING, f"the key {key.fingerprint} is {key.state}")
+            yield _found(Severity.WARNING, f"the key {key.fingerprint} is {key.state.label}")
 
 
 def _found(severity: Severity, message: str) -> MetadataFinding:

@@ -131,7 +131,7 @@ def repositories_section(tables: OrganisationTables, anchors: Anchors, room: Tab
         "Every repository at its revision: how many hashes are disowned, unexplained, unchecked or approved, how many"
         " entries are unsigned or drift, and what else is an error."
     )
-    choices = {each.name.lower(): str(each) for each in RepositoryAnswer if each in tables.counts}
+    choices = {each.name.lower(): each.label for each in RepositoryAnswer if each in tables.counts}
     rows = (_repository(each, anchors) for each in tables.repositories)
     return table("repositories", "Repositories", about, columns, rows, room, choices=choices, empty="There is none.")
 
@@ -143,7 +143,7 @@ def _repository(row: RepositoryRow, anchors: Anchors) -> Row:
         line for each in repository.problems for line in (each.message, *((f"→ {each.hint}",) if each.hint else ()))
     ]
     notes = element("ul", *(element("li", foreign(each)) for each in problems)) if problems else NOTHING
-    answer = badge(row.answer.sign, row.answer, _ANSWER_TONES[row.answer])
+    answer = badge(row.answer.sign, row.answer.label, _ANSWER_TONES[row.answer])
     commit = element("p", foreign_code(repository.commit[:_DIGITS]), class_="commit") if repository.commit else NOTHING
     return Row(
         cells=(

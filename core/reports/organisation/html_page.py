@@ -140,7 +140,7 @@ def _tile(target: str, count: int, text: str, *, tone: str) -> Html:
 def _about(result: OrganisationResult, version: str) -> Html:
     used = result.run.configuration
     lines = [f"Held against: {standards_words(result)}"]
-    lines += [f"Asked: {each.id} ({each.kind}, {each.location})" for each in result.run.sources]
+    lines += [f"Asked: {each.id} ({each.kind.label}, {each.location})" for each in result.run.sources]
     if used is not None:
         files = [file_words(each) for each in used.files] or ["no CLI configuration file"]
         lines += [f"Configuration: {each}" for each in files]

@@ -82,7 +82,7 @@ def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Ro
         cells=(
             Cell(content=address_of(use.address), head=True),
             number(len(use.releases)),
-            Cell(content=badge(sign, use.signing, tone)),
+            Cell(content=badge(sign, use.signing.label, tone)),
             number(len(use.repositories)),
             number(use.files),
             Cell(
@@ -95,7 +95,7 @@ def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Ro
 
 def _release(release: ReleaseUse, anchors: Anchors, key_ids: dict[str, str]) -> Html:
     signers = ", ".join(key_ids[each] for each in release.signers if each in key_ids)
-    by = f" signed by {signers}" if signers else f" {release.signing}"
+    by = f" signed by {signers}" if signers else f" {release.signing.label}"
     return element(
         "li", foreign_code(str(release.version)), words(by), words(" "), names_cell(release.labels, anchors).content
     )

@@ -121,7 +121,7 @@ def _repository(row: RepositoryRow) -> str:
             code(repository.label),
             code(repository.commit[:12]),
             str(row.files),
-            f"{row.answer.sign} {row.answer}",
+            f"{row.answer.sign} {row.answer.label}",
             "; ".join(map(prose, told)) or "-",
         )
     )
@@ -133,7 +133,7 @@ def _key(reliance: KeyReliance) -> str:
         (
             code(key.key_id),
             ", ".join(map(code, key.user_ids[:3])) or "nobody",
-            str(key.state),
+            key.state.label,
             prose(trust_words(reliance)),
             str(len(reliance.repositories)),
             str(len(reliance.providers)),
@@ -147,7 +147,7 @@ def _provider(use: ProviderUse) -> str:
         (
             code(str(use.address)),
             ", ".join(code(str(each.version)) for each in use.releases),
-            str(use.signing),
+            use.signing.label,
             f"only {code(use.repositories[0])}" if use.lone else str(len(use.repositories)),
             str(use.files),
         )

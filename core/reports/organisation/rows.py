@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping
-from enum import StrEnum
 from functools import cached_property
 from typing import Final
 
@@ -20,19 +19,20 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.signing import Signing, signing_of
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.severity import Severity
 
 
-class RepositoryAnswer(StrEnum):
+class RepositoryAnswer(LabelledEnum):
     """What a repository comes to; the worst first."""
 
-    UNREADABLE = "Cannot be read"
-    PARTLY = "Not all of it can be read"
-    FINDINGS = "Findings"
-    INCOMPLETE = "Not everything was checked"
-    GOOD = "Nothing to object to"
-    EMPTY = "No lock file"
-    NOT_LOOKED_AT = "Not looked at"
+    UNREADABLE = "Cannot be read", "Cannot be read"
+    PARTLY = "Not all of it can be read", "Not all of it can be read"
+    FINDINGS = "Findings", "Findings"
+    INCOMPLETE = "Not everything was checked", "Not everything was checked"
+    GOOD = "Nothing to object to", "Nothing to object to"
+    EMPTY = "No lock file", "No lock file"
+    NOT_LOOKED_AT = "Not looked at", "Not looked at"
 
     @property
     def sign(self) -> str:

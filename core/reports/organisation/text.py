@@ -59,7 +59,7 @@ def _repositories(tables: OrganisationTables) -> Iterator[str]:
         if row.answer in _WELL:
             continue
         numbers = ", ".join(numbers_of(row))
-        yield f"{row.answer.sign} {row.repository.label}: {row.answer}{f': {numbers}' if numbers else ''}"
+        yield f"{row.answer.sign} {row.repository.label}: {row.answer.label}{f': {numbers}' if numbers else ''}"
         for problem in row.repository.problems:
             yield f"    {problem.severity}: {problem.message}"
             yield from _hint(problem.hint)
@@ -100,7 +100,7 @@ def _keys(result: OrganisationResult) -> Iterator[str]:
     for each in result.reliance.keys:
         names = ", ".join(each.key.user_ids) or "no user ID"
         yield f"{each.key.key_id}  {names}"
-        yield f"    {each.key.fingerprint}, {each.key.state} now; {trust_words(each)}"
+        yield f"    {each.key.fingerprint}, {each.key.state.label} now; {trust_words(each)}"
         yield (
             f"    {amount(len(each.repositories), 'repository', 'repositories')}, {amount(each.files, 'lock file')},"
             f" {amount(len(each.providers), 'provider')}, {amount(each.releases, 'version')},"

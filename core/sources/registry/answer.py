@@ -74,7 +74,7 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
         """One of the answer's own URLs made absolute. Raises BadAnswerError for none, and for what is no URL."""
         if not url:
             raise BadAnswerError(
-                f"the registry's answer for {self.platform} names no URL for the {stage}",
+                f"the registry's answer for {self.platform} names no URL for the {stage.label}",
                 stage=stage,
                 code=ProblemCode.URL_MISSING,
                 hint="ask who runs the registry to correct its answer",
