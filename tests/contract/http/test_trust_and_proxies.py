@@ -216,3 +216,26 @@ def test_every_spelling_of_the_proxy_variable_counts(
 ) -> None:
     monkeypatch.setenv(variable, corp_proxy.url)
     assert get({"SSL_CERT_FILE": str(ca_file)}, f"https://{CORP}/") == 200
+
+
+def test_https_proxy_with_a_private_ca_and_a_password(corp: trustme.CA, ca_file: Path) -> None:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    corp.issue_cert("127.0.0.1", CORP).configure_cert(context)
+    requests: list[bytes] = []
+
+    async def tunnel(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        requests.append(await reader.readuntil(b"\r\n\r\n"))
+        writer.write(b"HTTP/1.1 200 OK\r\n\r\n")
+        await writer.start_tls(context)
+        requests.append(await reader.readuntil(b"\r\n\r\n"))
+        writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+        writer.transport.abort()
+
+    async def fetch() -> int:
+        async with await asyncio.start_server(tunnel, "127.0.0.1", 0, ssl=context) as proxy:
+            url = f"https://ada:p%40ss@127.0.0.1:{proxy.sockets[0].getsockname()[1]}"
+            async with HttpClient(HttpSettings(proxies={"https": url}, ca_file=str(ca_file)), now=time.time) as client:
+                return (await client.get_document(f"https://{CORP}/", stage=Stage.PACKAGE, limit=100)).status
+
+    assert asyncio.run(fetch()) == 200
+    assert [b"Proxy-Authorization: Basic YWRhOnBAc3M=" in request for request in requests] == [True, False]
