@@ -19,7 +19,7 @@ from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.requirements import ApprovalOf, covered_by, meets_signed_rule, place_problems
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -53,7 +53,7 @@ def restrict_rows(
 def _restrict(row: HashRow, restriction: Restriction) -> HashRow:
     if row.verdict is not Verdict.NEW:
         return replace(row, restriction=restriction)
-    reasons = (Reason(tone=Tone.AGAINST, text=restriction.reason), *row.reasons[1:])
+    reasons = (Reason(kind=ReasonKind.RESTRICTED, tone=Tone.AGAINST, text=restriction.reason), *row.reasons[1:])
     return replace(
         row, restriction=restriction, withheld=True, verdict=Verdict.OFFERED, reasons=reasons, beyond_the_client=False
     )

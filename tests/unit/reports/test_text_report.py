@@ -14,6 +14,7 @@ from builders.audits import (
     audit,
     computed,
     h1,
+    make_cause,
     origin_with,
     package,
     zh,
@@ -194,9 +195,20 @@ def test_lines_of_hashes_that_stay_open_are_joined_where_they_follow_each_other(
 
 def test_what_a_problem_says_already_is_not_said_again() -> None:
     problem = Problem(
-        code=ProblemCode.NO_ANSWER, severity=Severity.WARNING, message="direct could not be asked: refused", hint="wait"
+        code=ProblemCode.NO_ANSWER,
+        severity=Severity.WARNING,
+        message="direct could not be asked: refused",
+        hint="wait",
+        cause=make_cause("refused"),
     )
-    down = SourceAnswer(source=ORIGIN, outcome=Outcome.NO_ANSWER, detail="refused", hint="wait", problems=(problem,))
+    down = SourceAnswer(
+        source=ORIGIN,
+        outcome=Outcome.NO_ANSWER,
+        detail="refused",
+        hint="wait",
+        problems=(problem,),
+        cause=problem.cause,
+    )
     lines = told(zh("a"), origin=down)
     assert sum("refused" in line for line in lines) == 1
     assert "      ? see the problems" in lines
