@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -18,8 +19,8 @@ def build_expiry_warning(judgement: KeyJudgement, *, source: str) -> Problem:
     hint = "Ask the publisher to sign the release again."
     if judgement.state is SignatureState.EXPIRED_KEY:
         hint = (
-            "The registry may serve an outdated copy. If the publisher has renewed the key, set `public_key` to the"
-            f' renewed copy in the policy\'s `signing_key "{judgement.fingerprint}"` block.'
+            "The registry may serve an outdated copy. If the publisher has renewed the key, set public_key to the"
+            f" renewed copy in the policy's signing_key block for {judgement.fingerprint}."
         )
     return Problem(
         code=ProblemCode.SIGNING_KEY_EXPIRED,
@@ -27,4 +28,5 @@ def build_expiry_warning(judgement: KeyJudgement, *, source: str) -> Problem:
         message=f"{describe_expiry(judgement)} The signature is otherwise valid.",
         hint=hint,
         source=source,
+        cause=Cause(code=ProblemCode.SIGNING_KEY_EXPIRED, subject=judgement.fingerprint),
     )

@@ -87,5 +87,5 @@ def _report(judgement: KeyJudgement, rule: Rule | None, severity: Severity, sour
         problem = build_expiry_warning(judgement, source=source)
         if rule is not None:
             message = f"{describe_expiry(judgement)} The policy requires unexpired keys ({rule})."
-            problem = replace(problem, severity=severity, message=message)
+            problem = replace(problem, severity=severity, message=message, cause=None)
         yield problem

@@ -75,6 +75,11 @@ def findings_once(told: Sequence[LocatedFinding], files: Sequence[FileResult]) -
         for pairs in failures.values()
         for file, provider in pairs
     }
+    # An expired key is grouped like a failure, but leaves nothing unchecked.
+    blocking = {
+        place: tuple(problem for problem in problems if problem.code is not ProblemCode.SIGNING_KEY_EXPIRED)
+        for place, problems in waits.items()
+    }
     kept: list[LocatedFinding | Problem] = []
     open_: defaultdict[tuple[str, str], list[int]] = defaultdict(list)
     for each in told:
@@ -82,12 +87,12 @@ def findings_once(told: Sequence[LocatedFinding], files: Sequence[FileResult]) -
         problem = by_cause.get(each.finding.cause)
         if place in waits and problem in waits[place]:
             kept += [problem] if problem not in kept else []
-        elif place in waits and _is_open_for(each.finding, waits[place]):
+        elif blocking.get(place) and _is_open_for(each.finding, blocking[place]):
             open_[place].append(each.finding.line or 1)
         else:
             kept.append(each)
     made = (_of_failure(each, failures[each], open_) if isinstance(each, Problem) else each for each in kept)
-    return FindingsOnce(told=tuple(made), waiting=waits)
+    return FindingsOnce(told=tuple(made), waiting=blocking)
 
 
 def _is_open_for(finding: Finding, problems: Sequence[Problem]) -> bool:

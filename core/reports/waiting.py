@@ -15,6 +15,8 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.sentences import Reason, Tone
 from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _Item = TypeVar("_Item")
@@ -39,10 +41,13 @@ def group_by_key(
 
 
 def failures_met(provider: ProviderReview) -> tuple[Problem, ...]:
-    """Return one problem for each cause that made a source or a package unavailable."""
+    """Return one problem for each cause that made a source or a package unavailable, and for each expired key."""
     failures: dict[Cause | None, Problem] = {}
     for answer in () if provider.audit is None else provider.audit.source_answers:
         for problem in _failures(answer):
+            failures.setdefault(problem.cause, problem)
+    for problem in provider.problems:
+        if problem.code is ProblemCode.SIGNING_KEY_EXPIRED and problem.cause is not None:
             failures.setdefault(problem.cause, problem)
     return tuple(failures.values())
 
@@ -96,9 +101,8 @@ def shared_lines(providers: Iterable[ProviderReview]) -> Mapping[OpenRequest, tu
 
 
 def waiting(providers: Sequence[ProviderReview]) -> str:
-    """Which providers wait for something, in one line."""
-    wait = "1 provider waits" if len(providers) == 1 else f"{len(providers)} providers wait"
-    return f"{wait} for it: {', '.join(map(name_of, providers))}"
+    """List the providers that a shared problem affects, on one line."""
+    return f"{counted(len(providers), 'provider', 'providers')} affected: {', '.join(map(name_of, providers))}"
 
 
 def open_hashes(groups: Sequence[OpenHashes]) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -89,6 +90,9 @@ def test_outdated_key_copy_warns_until_the_policy_supplies_the_renewed_key(scene
     result = scene.check(*BOTH, expected=0)
     assert result.codes("gadget") == {"signing-key-expired"}
     assert len(result.confirmed("gadget")) == 4
+    (run,) = json.loads(scene.check(*BOTH, expected=0, form="sarif").out)["runs"]
+    assert [finding["ruleId"] for finding in run["results"]] == ["signing-key-expired"]
+    assert "<skipped" not in scene.check(*BOTH, expected=0, form="junit").out
 
     policy, key_file = scene.lock_file.with_name(".lockwarden.hcl"), scene.lock_file.with_name("key.asc")
     require = 'require {\n  providers = ["*/*/*"]\n  unexpired_keys = true\n}\n'

@@ -93,7 +93,7 @@ def test_a_registry_that_refuses_is_told_once_in_its_own_words_and_offline_nobod
     assert "\x1b" not in done.out
     assert "ask less at once with --jobs" in done.out
     one, two = (f"registry.example.test/acme/{name} 1.4.0" for name in ("one", "two"))
-    assert f"2 providers wait for it: {one}, {two}\n" in done.out
+    assert f"2 providers affected: {one}, {two}\n" in done.out
     offline = lockwarden.run("check", "--offline", folder=folder, expected=3)
     assert "was not asked: with --offline, nobody is asked over the network" in offline.out
     assert "answer" not in offline.out

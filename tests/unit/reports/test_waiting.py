@@ -59,7 +59,7 @@ def test_a_dead_host_is_told_once_with_the_providers_that_wait_for_it() -> None:
         assert plain.count("refused the connection") == 1
         assert plain.count(HINT) == 1
         names = ", ".join(sorted(f"{each} 1.2.3" for each in ADDRESSES))
-        assert "3 providers wait for it: " + names in plain
+        assert "3 providers affected: " + names in plain
         assert "6 hashes of 3 providers" in plain
         assert "registry.example.test/acme/two 1.2.3: 2 hashes, lines 15-16" in plain
         assert "6 unchecked, 1 warning" in plain
@@ -69,7 +69,7 @@ def test_what_one_provider_alone_met_is_told_as_its_own() -> None:
     lines = text_report(run(silent(), origin_with(LINUX), origin_with(LINUX))).splitlines()
     assert f"    warning: {PROBLEM.message}" in lines
     assert sum(WHY in line for line in lines) == 1
-    assert not any("wait for it" in line for line in lines)
+    assert not any("affected" in line for line in lines)
 
 
 def test_offline_nobody_is_said_not_to_have_answered() -> None:
@@ -86,7 +86,7 @@ def test_a_question_that_nobody_asked_for_several_providers_is_told_once() -> No
     result = run_of(review_of(entries, *(audit(origin_with(LINUX), mirror, address=each) for each in ADDRESSES)))
     for report in (text_report(result), markdown_report(result)):
         assert report.count("nobody is asked") == 1
-        assert "3 providers wait for it: " in report
+        assert "3 providers affected: " in report
 
 
 @pytest.mark.parametrize(("severity", "times"), [(Severity.WARNING, 1), (Severity.ERROR, 3)])
@@ -124,7 +124,7 @@ def test_sarif_has_one_result_for_a_dead_host_with_all_that_waits() -> None:
     text = text_of(only)
     assert (only["ruleId"], only["level"]) == ("connection-refused", "warning")
     assert text.count("refused the connection") == 1
-    assert "3 providers wait for it: registry.example.test/acme/one 1.2.3, " in text
+    assert "3 providers affected: registry.example.test/acme/one 1.2.3, " in text
     assert "? registry.example.test/acme/two 1.2.3: 2 hashes unchecked, lines 15-16" in text
     log = json.loads(sarif_report(run(*[silent()] * 3), version="1"))["runs"][0]["invocations"][0]
     (notification,) = log["toolExecutionNotifications"]
@@ -171,7 +171,7 @@ def test_junit_tells_it_once_and_skips_each_provider_that_waits(result: RunResul
     text = junit_report(result)
     assert text.count("refused the connection") == 1
     assert text.count(HINT) == 1
-    assert "3 providers wait for it: " in text
+    assert "3 providers affected: " in text
     cases = [each for each in ET.fromstring(text).iter("testcase") if each.get("name") != FILE_CASE]
     assert len(cases) == 3
     for case in cases:
@@ -185,7 +185,7 @@ def test_several_files_that_wait_for_one_host_are_told_once_in_text_and_markdown
         plain = report.replace("`", "")
         assert plain.count("refused the connection") == 1
         assert plain.count(HINT) == 1
-        assert "3 providers wait for it: " in plain
+        assert "3 providers affected: " in plain
         assert "in 3 files: 0/.terraform.lock.hcl, 1/.terraform.lock.hcl, 2/.terraform.lock.hcl" in plain
 
 
@@ -193,9 +193,9 @@ def test_one_provider_of_several_files_is_one_that_waits() -> None:
     entry = locked(zh("x"), address=ADDRESSES[0], line=1)
     known = audit(silent(), address=ADDRESSES[0])
     twice = run_of(*(review_of([entry], known, path=f"{each}.hcl") for each in "ab"))
-    assert "1 provider waits for it: registry.example.test/acme/one 1.2.3" in text_report(twice)
+    assert "1 provider affected: registry.example.test/acme/one 1.2.3" in text_report(twice)
     (only,) = results_of(twice)
-    assert "1 provider waits for it" in text_of(only)
+    assert "1 provider affected" in text_of(only)
 
 
 def test_a_provider_with_nothing_unchecked_is_told_with_the_others_too() -> None:
