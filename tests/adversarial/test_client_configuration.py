@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 from adversarial.attack import BASE, TRUSTED, Attack
 from adversarial.parties import Parties
-from adversarial.scene import BOTH, Scene, entry, packages
+from adversarial.scene import BOTH, PLATFORMS, Scene, entry, packages
 from builders.three_providers import HOST, MIRROR
+from fakes.driving import Driver, drive
 
+from lockwarden.cli.on_screen import ReviewOnScreen, app_for
+from lockwarden.core.engine.options import GivenOptions, read_options
+from lockwarden.core.engine.process_runtime import guarded_runtime
+from lockwarden.core.values.platforms import current_platform
 from lockwarden.demo.mirrors import Mirrored
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response
@@ -148,3 +155,14 @@ def test_namespace_with_underscore_passes_a_policy_saved_with_a_bom(scene: Scene
         policy = f'\ufeffrequire {{ # ours\r\n  providers = ["{HOST}/my_org/*"]\r\n  namespaces = ["{namespace}"]\r\n}}'
         write(scene.folder / ".lockwarden.hcl", policy)
         scene.check("--client", "terraform", *BOTH, expected=code)
+
+
+def test_tui_uses_each_clients_sources_and_tokens(project: Scene, home: Path) -> None:
+    write(home / ".tofurc", TRUSTED + 'credentials "mirror.example.test" { token = "tofu" }\n')
+    write(home / ".terraformrc", f'credentials "{HOST}" {{ token = "terraform" }}\n')
+    paths = (project.lock_file, project.folder / "legacy" / project.lock_file.name)
+    options = read_options(GivenOptions(platform=PLATFORMS), directory=project.folder, current=current_platform())
+    with patch.dict(os.environ, project.environment, clear=True):
+        runtime = guarded_runtime(options, map(str, paths))
+        drive(app_for(ReviewOnScreen(paths=paths, options=options, runtime=runtime)), Driver.settle)
+    assert list_authorizations(project) == {"Bearer tofu", "Bearer terraform"}
