@@ -20,7 +20,7 @@ from lockwarden.core.lockfile.edit import content
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.sentences import Reason, Tone
+from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
@@ -232,9 +232,9 @@ def _restrict_addition(row: HashRow, candidates: Sequence[Candidate], version: V
     if restriction is None:
         return row
     reasons = (
-        Reason(tone=Tone.AGAINST, text=restriction.reason),
+        Reason(kind=ReasonKind.RESTRICTED, tone=Tone.AGAINST, text=restriction.reason),
         *row.reasons,
-        Reason(tone=Tone.ADVICE, text="To keep this hash, resolve the conflict in an editor."),
+        Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text="To keep this hash, resolve the conflict in an editor."),
     )
     return replace(row, restriction=restriction, withheld=True, reasons=reasons)
 
