@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import re
+import unicodedata
 from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import StrEnum
 from pathlib import Path
@@ -35,6 +36,7 @@ AUTO: Final = "auto"
 COLUMNS: Final = ("platform", "signed-by", "registry", "local")
 """Those of the table of hashes that can be left out; the others are what a decision is made by."""
 _AT_LINE: Final = LatePattern(r" \(at (?:line (\d+), column \d+|end of document)\)$")
+_TYPOGRAPHIC: Final = LatePattern(r"[\u00a0\u200b\u2018\u2019\u201c\u201d]")
 _KEY: Final = r"""(?:[A-Za-z0-9_-]+|"[^"\n]*"|'[^'\n]*')"""
 _ENTRY: Final = LatePattern(rf"^\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*=")
 _TABLE: Final = LatePattern(rf"^\s*\[\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*\]")
@@ -137,6 +139,8 @@ class _Reader:
             line = 0 if found is None else int(found[1] or self._data.rstrip().count(b"\n") + 1)
             why = reveal(_AT_LINE.sub("", str(error)))
             hint = "“lockwarden settings” prints what it may look like"
+            if pasted := _TYPOGRAPHIC.search("".join(text.split("\n")[line - 1 : line])):
+                why += f" (the line contains a {unicodedata.name(pasted[0]).lower()})"
             self.faults.append(Diagnostic(line=line, message=f"it is not TOML: {why}", hint=hint))
             return {}
         self._lines = entry_lines(text)

@@ -6,6 +6,7 @@ a misspelt word in it must not become a rule that is not there.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 from typing import Final, assert_never
 
@@ -142,7 +143,7 @@ def read_blocks(
         diagnostics.add(0, f"the file is larger than the limit of {limit} bytes")
         return ()
     try:
-        items = read_hcl(decoded(data))
+        items = read_hcl(_decode_lines(data))
     except SyntaxProblem as problem:
         diagnostics.add(problem.line, problem.message, hint=problem.hint)
         return ()
@@ -151,6 +152,15 @@ def read_blocks(
         return ()
     blocks = (_block(item, kinds, diagnostics) for item in items)
     return tuple(block for block in blocks if block is not None)
+
+
+def _decode_lines(data: bytes) -> str:
+    """Decode a file, rejecting CR line endings. CR does not end a comment, so later rules would be silently lost."""
+    text = decoded(data)
+    if match := re.search(r"\r[ \t]*\S", text):
+        line = text.count("\n", 0, match.start()) + 1
+        raise SyntaxProblem(line, "Carriage return (CR) without a line feed", hint="Use LF or CRLF line endings.")
+    return text
 
 
 def _block(item: HclItem, kinds: Mapping[str, BlockKind], diagnostics: BlockDiagnostics) -> BlockReader | None:

@@ -8,6 +8,7 @@ import pytest
 
 from lockwarden.core.engine.organisation.repository_lists import read_list
 from lockwarden.core.engine.user_settings import read_user_settings
+from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.platforms import current_platform
 
 pytestmark = pytest.mark.parametrize(
@@ -30,3 +31,9 @@ def test_repository_list_ignores_comments_and_padding(tmp_path: Path, encoding: 
         ("c#-tools", "fix#12", 3),
         ("my repo", "main", 4),
     ]
+
+
+def test_settings_error_names_an_invisible_character(encoding: str, newline: str) -> None:
+    data = f'# mine{newline}editor =\u00a0"vi"'.encode(encoding)
+    with pytest.raises(SettingsError, match=r":2: .*no-break space"):
+        read_user_settings(data, path=Path("settings.toml"), current=current_platform())

@@ -37,6 +37,7 @@ MISTAKES: dict[str, tuple[str | bytes, int, str, str]] = {
     "a word without quotation marks": (KEY % "owner = me", 2, "a value is expected here", "quotation marks"),
     "a merge that was never finished": ("<<<<<<< ours\n", 1, "“<<” must be followed", ""),
     "UTF-16": ("require {}".encode("utf-16"), 1, "UTF-16", "UTF-8"),
+    "CR line endings": (b'# rules\rrequire {\r  providers = ["acme/*"]\r}\r', 1, "(CR)", "CRLF"),
     "two byte order marks": ("\ufeff\ufeff# rules\n".encode(), 1, "byte order mark", "without BOM"),
     "a byte that is no UTF-8": (b"# rules\n# \xff\n", 2, "not UTF-8", "UTF-8"),
     "the same setting twice": (KEY % 'providers = ["a/*"]\n  providers = ["b/*"]', 3, "on line 2 already", "keep one"),
