@@ -35,6 +35,7 @@ from lockwarden.core.review.resolution import resolution
 from lockwarden.core.review.resolving import Choices
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.standards import Standards
+from lockwarden.core.review.write_warnings import matrix_of
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
@@ -182,3 +183,12 @@ def test_lock_is_recommended_only_for_unrestricted_platforms() -> None:
     linux, windows = (Hint("lock", Action.LOCK_PLATFORM, platform=platform) for platform in (LINUX, WINDOWS))
     assert correct_hint(linux, rows) != linux
     assert correct_hint(windows, rows) is windows
+
+
+def test_coverage_does_not_recommend_a_forbidden_platform() -> None:
+    result = review([h1("mac")], audit(serve("new")), standards=Standards(policy=SIGNED))
+    provider = result.providers[0]
+    matrix = matrix_of(result, provider, provider.entry)
+    assert matrix is not None
+    (warning,) = (problem for problem in provider.problems if problem.code == "hashes-withheld")
+    assert matrix.cells[LINUX, MIRROR.id].remedy == warning.hint
