@@ -11,7 +11,7 @@ from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
 
 def describe_expiry(judgement: KeyJudgement) -> str:
     """Say what expired. The text names no release, because one key usually signs many."""
-    return f"Signing key {judgement.key_id}: {judgement.detail or judgement.state}."
+    return f"Signing key {judgement.key_id}: {judgement.detail or judgement.state.label}."
 
 
 def build_expiry_warning(judgement: KeyJudgement, *, source: str) -> Problem:

@@ -183,7 +183,7 @@ def _missing(answer: SourceAnswer, pins: Pins, names: str) -> Problem:
         message = f"nothing here is signed by the key that {pins.rules} names: {names}"
         hint = "a registry that drops its keys makes the clients skip the signature; ask the provider's maintainers"
     else:
-        why = worthless.refused or worthless.state
+        why = worthless.refused or worthless.state.label
         message = f"the signature by {worthless.fingerprint}, which {pins.rules} names, does not count: {why}"
         hint = "ask the provider's maintainers for a release with a good signature of their current key"
     return Problem(

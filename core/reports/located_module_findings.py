@@ -120,7 +120,7 @@ def lock_code(lock: LockReview) -> ExitCode:
 
 def listing_headline(listing: ModuleListing) -> str:
     """The answer of one configuration, its loudest class and the counts, on one line."""
-    return f"{answer_of_listing(listing)}: {summarize_listing(listing)}"
+    return f"{answer_of_listing(listing).label}: {summarize_listing(listing)}"
 
 
 def summarize_listing(listing: ModuleListing) -> str:

@@ -38,7 +38,7 @@ def module_part(page: MarkdownPage, review: ModuleReview, *, first: bool) -> Non
             _items(page, told)
             blank = [""]
     for listing in review.listings:
-        answer, details = answer_of_listing(listing), summarize_listing(listing)
+        answer, details = answer_of_listing(listing).label, summarize_listing(listing)
         _head(page, blank, answer, details, f"modules of {listing.path}", exit_code_of([listing]))
         _items(page, findings_of_listing(listing))
         blank = [""]

@@ -43,4 +43,6 @@ def _of_source(answer: SourceAnswer, told: Collection[Cause]) -> Iterator[OpenRe
             platform = result.platform if isinstance(result, PackageFacts) else None
             name = source if platform is None else f"{source}, package of {platform}"
             detail = f": {result.detail}" if result.detail else ""
-            yield OpenRequest((source, platform, result.outcome, result.cause), f"{name}: {result.outcome}{detail}")
+            yield OpenRequest(
+                (source, platform, result.outcome, result.cause), f"{name}: {result.outcome.label}{detail}"
+            )

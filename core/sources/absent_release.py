@@ -79,7 +79,7 @@ class AbsentRelease:
         problem = Problem(
             code=cause.code,
             severity=Severity.WARNING,
-            message=f"{name} could not be asked ({error.stage}): {error.message}",
+            message=f"{name} could not be asked ({error.stage.label}): {error.message}",
             hint=error.hint,
             source=source.id,
             cause=cause,

@@ -200,7 +200,7 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
     if expired is None:
         return Conclusion(kind=ConclusionKind.REFUSED, reason="no offered key made the signature (unknown issuer)")
     if settings.enforce_expiration:
-        return Conclusion(kind=ConclusionKind.REFUSED, reason=f"nothing but an {expired.client_state} verifies")
+        return Conclusion(kind=ConclusionKind.REFUSED, reason=f"nothing but an {expired.client_state.label} verifies")
     return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=expired.key_id, expired=True)
 
 
@@ -236,4 +236,4 @@ def _step(state: SignatureState, client: Client) -> _Step:
 
 def _refusal(judgement: KeyJudgement) -> str:
     detail = f" ({judgement.detail})" if judgement.detail else ""
-    return f"key {judgement.position + 1} of those offered ends the search: {judgement.client_state}{detail}"
+    return f"key {judgement.position + 1} of those offered ends the search: {judgement.client_state.label}{detail}"

@@ -363,7 +363,7 @@ def problem_of(error: SourceError, cause: Cause) -> Problem:
     return Problem(
         code=error.code or ProblemCode.NO_ANSWER,
         severity=Severity.WARNING,
-        message=f"{cause.source} could not be asked ({error.stage}): {error.message}",
+        message=f"{cause.source} could not be asked ({error.stage.label}): {error.message}",
         hint=error.hint,
         source=cause.source,
         cause=cause,
