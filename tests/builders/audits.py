@@ -160,7 +160,6 @@ def seen_signature(
         document=INDEX,
         state=state,
         detail=detail,
-        cause=make_cause(detail) if detail else None,
         signed_at=signed_at,
         claims=claims,
         found_at="tag sha256-1111.sig",
