@@ -159,10 +159,11 @@ class _Chain(Struct, frozen=True, kw_only=True):
         if source_answer.outcome is Outcome.NO_ANSWER:
             if package is not None and package.outcome is Outcome.NOT_THERE:
                 return None  # what failed belongs to the packages of other platforms
+            stage = source_answer.ended_at.label if source_answer.ended_at else "request"
             return _stopped(
                 platform,
                 source_answer,
-                f"the {source_answer.ended_at.label} of {source} ends init: {_detail(source_answer)}",
+                f"the {stage} of {source} ends init: {_detail(source_answer)}",
             )
         cell = self.cells[platform, source]
         if cell.outcome is CoverageOutcome.NOT_THERE:

@@ -79,7 +79,9 @@ def _signers(review: Review, provider: ProviderReview) -> str:
     ]
     if told:
         return "; ".join(told)
-    return "not known" if signing_of(provider.audit) is Signing.UNKNOWN else f"nobody ({provider.audit.summary.label})"
+    if signing_of(provider.audit) is Signing.UNKNOWN:
+        return "not known"
+    return f"nobody ({provider.audit.summary.label})" if provider.audit.summary else "nobody"
 
 
 def _signer(review: Review, provider: ProviderReview, fingerprint: str) -> str:

@@ -14,7 +14,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
 
-SIGN: Final = Hint("lockwarden approve-sign", Action.SIGN_APPROVALS)
+SIGN: Final[str] = Hint("lockwarden approve-sign", Action.SIGN_APPROVALS)
 _MOST_LINES: Final = 3
 """Void lines of a list that are told one by one."""
 

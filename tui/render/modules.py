@@ -128,7 +128,7 @@ def call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator
     yield from labelled("Class", Content.styled(f"{look.glyph} {found.pinning.label}{kind}", look.style), width)
     yield from labelled("", plain(on_screen(found.reason), QUIET), width)
     if listed.installed is not None:
-        yield from labelled("Installed", _installed(listed), width)
+        yield from labelled("Installed", _installed(listed, listed.installed), width)
     if found.pinning not in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}:
         yield from _accepted(listed, state, width)
         yield from _today(listed, state, width)
@@ -148,10 +148,10 @@ def call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator
         )
 
 
-def _installed(listed: ListedCall) -> str:
+def _installed(listed: ListedCall, state: InstalledState) -> str:
     version = f" {listed.version}" if listed.version else ""
-    where = f" in {listed.folder}" if listed.folder and listed.installed is not InstalledState.NOT_INSTALLED else ""
-    return f"{listed.installed.label}{version}{where}"
+    where = f" in {listed.folder}" if listed.folder and state is not InstalledState.NOT_INSTALLED else ""
+    return f"{state.label}{version}{where}"
 
 
 def _accepted(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:

@@ -73,6 +73,7 @@ NOT_ON_THE_SCREEN: Final = (
 )
 
 
+OTHER_COMMAND: Final = re.compile(r"`(?:gpg|git) [^`]*")
 NAMED_IN_MESSAGES: Final = frozenset({"--offline", "--client"})
 """Options that a message may name as the reason for a result."""
 
@@ -95,7 +96,7 @@ def find_cli_terms(node: ast.AST, allowed: frozenset[str] = frozenset()) -> Iter
     if isinstance(node, ast.keyword) and node.arg == "hint":
         allowed = frozenset()
     if isinstance(node, ast.Constant) and isinstance(node.value, str):
-        yield from set(COMMAND_LINE.findall(node.value)) - allowed
+        yield from set(COMMAND_LINE.findall(OTHER_COMMAND.sub("", node.value))) - allowed
     for child in ast.iter_child_nodes(node):
         yield from find_cli_terms(child, allowed)
 
