@@ -177,7 +177,7 @@ def _platform(line: Line, width: int) -> _Cell:
     platforms = line.row.platforms
     if len(label) > width and len(platforms) > 1:
         label = f"{shorten(str(min(platforms, key=by_popularity)), width - 3)} +{len(platforms) - 1}"
-    return shorten(label, width), STYLES[Hue.PLAIN if platforms else Hue.QUIET]
+    return shorten(label, width), STYLES[Hue.QUIET if label and not platforms else Hue.PLAIN]
 
 
 def _signers(row: HashRow, width: int) -> _Cell:
