@@ -17,12 +17,9 @@ from typing import Any, Final
 
 from textual import events
 
-from lockwarden.cli.process_tuning import collect_rarely
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.lock_file_reading import read
-from lockwarden.core.engine.lock_file_saving import save
-from lockwarden.core.engine.source_spelling import SourceSpec
-from lockwarden.core.engine.standards import StandardsFinder
+from lockwarden.cli.shared.process_tuning import collect_rarely
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited
 from lockwarden.core.evidence.observations import Document, ListShape, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import (
@@ -36,10 +33,13 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.system.surroundings import clock
+from lockwarden.core.system.environment import clock
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NotThereError, Stage
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.workspace.context_finder import StandardsFinder
+from lockwarden.core.workspace.files.lock_file_reading import read
+from lockwarden.core.workspace.files.lock_file_saving import save
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import AuditGroup, GroupReport, ReviewSetup
 

@@ -10,19 +10,17 @@ from typing import TYPE_CHECKING
 
 import click
 
-from lockwarden.cli import (
-    about_commands,
-    auditing_commands,
-    check_command,
-    module_commands,
-    package_commands,
-    registry_commands,
-    reviewing_commands,
-    writing_commands,
-)
-from lockwarden.cli.exit_handling import run_command
-from lockwarden.cli.option_declarations import color_option
-from lockwarden.cli.process_tuning import collect_rarely, do_without_absent_modules
+from lockwarden.cli.definitions import audit as auditing_commands
+from lockwarden.cli.definitions import check as check_command
+from lockwarden.cli.definitions import config as about_commands
+from lockwarden.cli.definitions import modules as module_commands
+from lockwarden.cli.definitions import packages as package_commands
+from lockwarden.cli.definitions import registry as registry_commands
+from lockwarden.cli.definitions import review as reviewing_commands
+from lockwarden.cli.definitions import write as writing_commands
+from lockwarden.cli.shared.exit_handling import run_command
+from lockwarden.cli.shared.options import color_option
+from lockwarden.cli.shared.process_tuning import collect_rarely, do_without_absent_modules
 from lockwarden.core import __version__
 
 if TYPE_CHECKING:

@@ -2,7 +2,7 @@
 
 Python itself looks for modules wherever PYTHONPATH says, and an empty entry of it is the current folder: a `click.py`
 of a checked-out repository would be run in place of ours. What Python has done before this file is out of our hands;
-with a base, such an entry is refused (`core/cli_config/guarding.py`).
+with a base, such an entry is refused (`core/cli_config/base_guards.py`).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ def main() -> int:
         sys.stderr.write("error: Lockwarden does not run natively on Windows. Install and run it in WSL.\n")
         return 2
     sys.path[:] = [each for each in sys.path if not _is_here(each)]
-    from lockwarden.cli.process_tuning import collect_no_more, collect_rarely
+    from lockwarden.cli.shared.process_tuning import collect_no_more, collect_rarely
 
     collect_rarely()  # what is loaded from here on is needed to the end
     from lockwarden.cli.main import main as run

@@ -17,18 +17,18 @@ from pathlib import Path
 from shutil import which
 from typing import Final
 
-from lockwarden.cli import demo
-from lockwarden.cli.organisation import in_form
-from lockwarden.core.engine.many_files import audit_files
-from lockwarden.core.engine.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
-from lockwarden.core.engine.organisation.committed_standards import OrganisationPolicy
-from lockwarden.core.engine.organisation.places import places_of
-from lockwarden.core.engine.organisation.run import put_together, read_all, ready, to_audit
+from lockwarden.cli.commands.organisation import in_form
+from lockwarden.cli.interactive import demo
+from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.evidence.events import ignore
-from lockwarden.core.reports.organisation.result import OrganisationResult
-from lockwarden.core.reports.organisation.rows import OrganisationTables
-from lockwarden.core.system.surroundings import clock
-from lockwarden.demo.building import DemoWorld, build
+from lockwarden.core.organisation.committed_context import OrganisationPolicy
+from lockwarden.core.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
+from lockwarden.core.organisation.reports.result import OrganisationResult
+from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.organisation.repositories import places_of
+from lockwarden.core.organisation.run import put_together, read_all, ready, to_audit
+from lockwarden.core.system.environment import clock
+from lockwarden.demo.builder import DemoWorld, build
 from lockwarden.demo.lockfile import NAME, LockEntry, lock_text
 
 _TEAMS: Final = ("checkout", "identity", "ledger", "mobile", "platform", "search")

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from lockwarden.core.reports.meanings import SUBJECTS
+from lockwarden.core.reports.catalog.lookup import SUBJECTS
 
 _HEAD = """# Problem codes
 

@@ -17,7 +17,7 @@ from lockwarden.demo.keys import KeyMaker, SigningKey
 from lockwarden.demo.lockfile import NAME, LockEntry, lock_text
 from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import Release, registry_sites
-from lockwarden.demo.story import FOUR, OPENTOFU, OTHER, WITHOUT_WINDOWS, packages_of, signed_hashes
+from lockwarden.demo.scenario import FOUR, OPENTOFU, OTHER, WITHOUT_WINDOWS, packages_of, signed_hashes
 from lockwarden.demo.world import Response, World
 
 RECORD: Final = ".lockwarden/approvals.hcl"

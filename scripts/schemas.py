@@ -22,15 +22,15 @@ from typing import Any, Final
 from msgspec import NODEFAULT, Struct
 from msgspec import inspect as types
 
-from lockwarden.cli.config_json import ConfigJson
-from lockwarden.core.reports.json_explanation import ExplanationJson
-from lockwarden.core.reports.json_keys import KeysJson
-from lockwarden.core.reports.json_modules import ModulesJson
-from lockwarden.core.reports.json_provider_diff import ProviderDiffJson
-from lockwarden.core.reports.json_registries import RegistriesJson
-from lockwarden.core.reports.json_report import ReportJson
-from lockwarden.core.reports.json_resolution import ResolutionJson
-from lockwarden.core.reports.organisation.json_report import OrganisationJson
+from lockwarden.cli.config.json_report import ConfigJson
+from lockwarden.core.compare.json_report import RegistriesJson
+from lockwarden.core.conflicts.json_report import ResolutionJson
+from lockwarden.core.organisation.reports.json_report import OrganisationJson
+from lockwarden.core.reports.json.explanation import ExplanationJson
+from lockwarden.core.reports.json.keys import KeysJson
+from lockwarden.core.reports.json.provider_diff import ProviderDiffJson
+from lockwarden.core.reports.json.report import ReportJson
+from lockwarden.core.reports.modules.json_listing import ModulesJson
 
 Schema = dict[str, Any]
 ROOTS: Final[dict[str, type[Struct]]] = {

@@ -21,18 +21,18 @@ from pull_request import PullRequest, pull_request
 from signed_index import TEMPLATE, SignedIndex, signed_index
 from textual.pilot import Pilot
 
-from lockwarden.cli import demo
-from lockwarden.cli.on_screen import ReviewOnScreen, app_for
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.options import AuditOptions
-from lockwarden.core.engine.runtime import Runtime
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.cli.interactive import demo
+from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
-from lockwarden.core.system.surroundings import clock
+from lockwarden.core.system.environment import clock
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.terminals import Signs
-from lockwarden.demo.building import DemoWorld, build
-from lockwarden.demo.story import FOUR, packages_of
+from lockwarden.demo.builder import DemoWorld, build
+from lockwarden.demo.scenario import FOUR, packages_of
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Site
 from lockwarden.tui.app import LockwardenApp

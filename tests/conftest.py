@@ -22,8 +22,8 @@ from servers.packed import begin_session
 from servers.proxy import Proxy, proxying
 from servers.shared import shared
 
-from lockwarden.cli.process_tuning import do_without_absent_modules
-from lockwarden.demo.building import RECORD, DemoWorld, build
+from lockwarden.cli.shared.process_tuning import do_without_absent_modules
+from lockwarden.demo.builder import RECORD, DemoWorld, build
 from lockwarden.demo.keys import KeyMaker
 
 _UNWANTED = ("TF_", "TOFU_", "OPENTOFU_", "LOCKWARDEN_", "SSL_CERT_", "GNUPG", "XDG_")
@@ -128,7 +128,7 @@ def heard_signals() -> None:
 def one_second_reader() -> Iterator[None]:
     """Let the commands that run in this process share python-hcl2's parser; keeping its tables has tests of its own."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("lockwarden.core.engine.process_runtime.SecondReader", lambda make: SECOND_READER)
+        patch.setattr("lockwarden.core.audit.process_runtime.SecondReader", lambda make: SECOND_READER)
         yield
 
 

@@ -23,21 +23,22 @@ from textual.screen import Screen
 from textual.theme import Theme
 from textual.worker import Worker, WorkerState
 
-from lockwarden.core.engine.audit import PlatformChoice
+from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.terminals import Signs
-from lockwarden.tui.audits import AuditControl
-from lockwarden.tui.render.advice import use_keys
-from lockwarden.tui.render.unfinished import fault_in_words
+from lockwarden.tui.ascii_glyphs import AsciiSigns
+from lockwarden.tui.audit_controller import AuditControl
+from lockwarden.tui.file_watcher import Watching
+from lockwarden.tui.render.crash_report import fault_in_words
+from lockwarden.tui.render.hints import use_keys
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.base_screen import SpeakingScreen
 from lockwarden.tui.screens.choice import LEAVE, WRITE, LeaveScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.palette import HelpfulPalette, KeyCommands
-from lockwarden.tui.screens.review import ReviewScreen
 from lockwarden.tui.screens.review_app import ReviewApp
-from lockwarden.tui.screens.speaking import SpeakingScreen
-from lockwarden.tui.signs import AsciiSigns
 from lockwarden.tui.state import files as steps
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.modules import ModulesState
@@ -47,15 +48,14 @@ from lockwarden.tui.state.resolving import ResolvingState
 from lockwarden.tui.state.session import Session, decisions_of
 from lockwarden.tui.stylesheet import AppStylesheet
 from lockwarden.tui.theme import THEMES, fitting_theme
-from lockwarden.tui.watching import Watching
 from lockwarden.tui.widgets.line_input import LineInput
-from lockwarden.tui.writing import LockFileWriter
+from lockwarden.tui.write_controller import LockFileWriter
 
 if TYPE_CHECKING:
-    from lockwarden.tui.modules import ModulesControl, SourceAnswered
-    from lockwarden.tui.outside import Outside
-    from lockwarden.tui.resolving import ResolvingControl
-    from lockwarden.tui.standards import StandardsControl
+    from lockwarden.tui.conflicts.controller import ResolvingControl
+    from lockwarden.tui.launchers import Outside
+    from lockwarden.tui.modules.controller import ModulesControl, SourceAnswered
+    from lockwarden.tui.policy_controller import StandardsControl
 
 _UNCUT: Final = 10_000
 """Columns in which no sentence is cut."""
@@ -66,7 +66,7 @@ class LockwardenApp(App[int]):
 
     TITLE = "lockwarden"
     # All styles at once: a screen that brings its own has everything parsed anew when it opens.
-    CSS_PATH = ["app.tcss", *sorted(Path(__file__).parent.glob("screens/*.tcss"))]  # noqa: RUF012
+    CSS_PATH = ["app.tcss", *sorted(Path(__file__).parent.glob("*/*.tcss"))]  # noqa: RUF012
     COMMANDS = App.COMMANDS | {KeyCommands}
     BINDINGS: ClassVar[list[BindingType]] = [
         *App.BINDINGS,
@@ -116,28 +116,28 @@ class LockwardenApp(App[int]):
     @cached_property
     def standards(self) -> StandardsControl:
         """Changes policy, approvals and base."""
-        from lockwarden.tui.standards import StandardsControl
+        from lockwarden.tui.policy_controller import StandardsControl
 
         return StandardsControl(self, self)
 
     @cached_property
     def module_work(self) -> ModulesControl:
         """Reads, asks, accepts and pins modules."""
-        from lockwarden.tui.modules import ModulesControl
+        from lockwarden.tui.modules.controller import ModulesControl
 
         return ModulesControl(self, self)
 
     @cached_property
     def resolving_work(self) -> ResolvingControl:
         """Reads and resolves a lock file in conflict."""
-        from lockwarden.tui.resolving import ResolvingControl
+        from lockwarden.tui.conflicts.controller import ResolvingControl
 
         return ResolvingControl(self, self)
 
     @cached_property
     def outside(self) -> Outside:
         """Edits, browses and exports."""
-        from lockwarden.tui.outside import Outside
+        from lockwarden.tui.launchers import Outside
 
         return Outside(self, self)
 
@@ -210,7 +210,7 @@ class LockwardenApp(App[int]):
         self.theme_changed_signal.subscribe(self, self._theme_changed)
         self.watching.begin()
         if self.files.several:
-            from lockwarden.tui.screens.files import FilesScreen
+            from lockwarden.tui.files.screen import FilesScreen
 
             self.push_screen(FilesScreen())
             self.audits.open(tuple(self.files.sessions))
@@ -265,7 +265,7 @@ class LockwardenApp(App[int]):
 
     async def action_quit(self) -> None:
         """Leave; offer to write first what would be lost. Asked a second time, leave at once."""
-        from lockwarden.tui.screens.files import FilesScreen
+        from lockwarden.tui.files.screen import FilesScreen
 
         files = self.files
         if not files.unwritten or isinstance(self.screen, LeaveScreen):

@@ -19,7 +19,7 @@ from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.archives.names import note_executables, root_executables
 from lockwarden.core.archives.oddities import Oddity, OddityCode, OddityLog
 from lockwarden.core.archives.opening import open_archive
-from lockwarden.core.system.opening import open_to_read
+from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import Hash, h1_of_members

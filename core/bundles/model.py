@@ -11,9 +11,9 @@ from typing import Final, Literal, Self
 
 from msgspec import Struct
 
+from lockwarden.core.cache.package_metadata import WrittenError, WrittenPackage
+from lockwarden.core.cache.unpacked_packages import FolderFacts
 from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.store.known_facts import WrittenError, WrittenPackage
-from lockwarden.core.store.unpacked_folders import FolderFacts
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.hashes import H1, Hash

@@ -29,7 +29,7 @@ from lockwarden.core.bundles.model import (
     ReleaseRecord,
     SourceRecord,
 )
-from lockwarden.core.bundles.reducing import (
+from lockwarden.core.bundles.redaction import (
     Secrets,
     bare,
     numbered,
@@ -39,9 +39,9 @@ from lockwarden.core.bundles.reducing import (
     secrets_in,
     without_places,
 )
+from lockwarden.core.cache.package_metadata import KnownPackage, WrittenPackage
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.tape import DocumentQuestion
-from lockwarden.core.store.known_facts import KnownPackage, WrittenPackage
+from lockwarden.core.http.interceptor import DocumentQuestion
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -8,11 +8,12 @@ from urllib.parse import urlsplit
 
 from msgspec import Struct
 
+from lockwarden.core.cli_config.credentials.oci_credentials import ContainerFiles
+from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
+from lockwarden.core.cli_config.credentials.tokens import HostToken
 from lockwarden.core.cli_config.describe_methods import method_words, selection_words
-from lockwarden.core.cli_config.oci_credentials import ContainerFiles
-from lockwarden.core.cli_config.service_helpers import HelperProgram
-from lockwarden.core.cli_config.serving import Holds, folder_holds, serves
-from lockwarden.core.cli_config.settings import (
+from lockwarden.core.cli_config.method_selection import Holds, folder_holds, serves
+from lockwarden.core.cli_config.parser.settings import (
     BasicCredential,
     CliConfig,
     ConfiguredCredential,
@@ -23,7 +24,6 @@ from lockwarden.core.cli_config.settings import (
     TokenCredential,
     UselessCredential,
 )
-from lockwarden.core.cli_config.tokens import HostToken
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import CLIENT_NAMES, Client
 from lockwarden.core.values.labels import LabelledEnum

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from typing import Final, assert_never
 
-from lockwarden.core.cli_config.settings import Direct, FilesystemMirror, Method, NetworkMirror, OciMirror
+from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, NetworkMirror, OciMirror
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.provider_patterns import ProviderPattern
 

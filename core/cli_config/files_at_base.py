@@ -10,13 +10,13 @@ from pathlib import Path, PurePath
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.cli_config.files import ON_DISK
-from lockwarden.core.cli_config.locations import ENDINGS
-from lockwarden.core.cli_config.reading import MAX_BYTES
+from lockwarden.core.cli_config.parser.files import ON_DISK
+from lockwarden.core.cli_config.parser.locations import ENDINGS
+from lockwarden.core.cli_config.parser.reading import MAX_BYTES
 from lockwarden.core.git.model import Commit
-from lockwarden.core.git.reach import Entered, Reach
 from lockwarden.core.git.repository import Repository, open_repository
 from lockwarden.core.git.trees import names_in, read_file
+from lockwarden.core.git.untrusted_paths import Entered, Reach
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.hints import Action, Hint

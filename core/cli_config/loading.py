@@ -10,11 +10,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.cli_config.configuration_diagnostics import ConfigurationDiagnostics
-from lockwarden.core.cli_config.file_settings import read_settings
-from lockwarden.core.cli_config.files import ON_DISK, ConfigFiles
-from lockwarden.core.cli_config.ignored_settings import IgnoredSetting
-from lockwarden.core.cli_config.locations import (
+from lockwarden.core.cli_config.merging import merge
+from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.cli_config.parser.file_settings import read_settings
+from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
+from lockwarden.core.cli_config.parser.ignored_settings import IgnoredSetting
+from lockwarden.core.cli_config.parser.locations import (
     ENDINGS,
     OPENTOFU_NAMES,
     MainFile,
@@ -22,9 +23,8 @@ from lockwarden.core.cli_config.locations import (
     config_folder,
     main_file,
 )
-from lockwarden.core.cli_config.merging import merge
-from lockwarden.core.cli_config.reading import parse
-from lockwarden.core.cli_config.settings import CliConfig, FileSettings, FilesystemMirror, Setting
+from lockwarden.core.cli_config.parser.reading import parse
+from lockwarden.core.cli_config.parser.settings import CliConfig, FileSettings, FilesystemMirror, Setting
 from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic

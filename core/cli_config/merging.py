@@ -15,9 +15,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final, Protocol, TypeVar
 
-from lockwarden.core.cli_config import installation, oci_blocks
-from lockwarden.core.cli_config.ignored_settings import IgnoredKind, IgnoredSetting
-from lockwarden.core.cli_config.settings import (
+from lockwarden.core.cli_config.credentials.tokens import PREFIX, host_of_variable
+from lockwarden.core.cli_config.parser import installation, oci_blocks
+from lockwarden.core.cli_config.parser.ignored_settings import IgnoredKind, IgnoredSetting
+from lockwarden.core.cli_config.parser.settings import (
     CliConfig,
     FileSettings,
     HostServices,
@@ -26,7 +27,6 @@ from lockwarden.core.cli_config.settings import (
     ServiceCredentials,
     Setting,
 )
-from lockwarden.core.cli_config.tokens import PREFIX, host_of_variable
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.late_patterns import LatePattern

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.failures import refusal
+from lockwarden.core.git.errors import refusal
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import GitLimits
-from lockwarden.core.git.program import Git
 from lockwarden.core.git.repository import open_repository
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.printable import reveal

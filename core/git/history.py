@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from typing import Final
 
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import PastRevision, Revision, Suggestion
-from lockwarden.core.git.program import Git
 from lockwarden.core.git.renames import paths_at, source_of
 from lockwarden.core.git.revisions import current_branch, resolve, touching
 from lockwarden.core.git.trees import find, read_file

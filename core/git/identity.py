@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.git.program import Git, safe_environment
+from lockwarden.core.git.executable import Git, safe_environment
 from lockwarden.core.values.errors import GitError, InputError, ToolError
 from lockwarden.core.values.printable import reveal
 

@@ -11,9 +11,9 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.objects import kind_of, read_object
-from lockwarden.core.git.program import Git
 
 _LINE: Final = re.compile(rb"(?:([A-Za-z?]) )?([0-7]{6}) (?:[a-z]+ )?([0-9a-f]+)(?: ([0-3]))?\t(.+)", re.DOTALL)
 _KEPT_BYTES: Final = 64 * 1024 * 1024

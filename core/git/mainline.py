@@ -11,9 +11,9 @@ import re
 from collections.abc import Callable, Collection, Iterator
 from typing import Final
 
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import ObjectKind, PastRevision, Revision
 from lockwarden.core.git.objects import commit_of, kind_of, read_object
-from lockwarden.core.git.program import Git
 from lockwarden.core.git.renames import source_of
 from lockwarden.core.git.revisions import changing_any
 from lockwarden.core.git.trees import find

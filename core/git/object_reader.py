@@ -11,11 +11,11 @@ from typing import Final, Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.git.failures import refusal
+from lockwarden.core.git.errors import refusal
 from lockwarden.core.git.model import GitLimits
-from lockwarden.core.git.running import GitOutput, complaint_of, stopped
-from lockwarden.core.system.kept_programs import KeptProgram, ProgramEndedError
-from lockwarden.core.system.programs import Bounds, ProgramStoppedError
+from lockwarden.core.git.process import GitOutput, complaint_of, stopped
+from lockwarden.core.system.persistent_process import KeptProgram, ProgramEndedError
+from lockwarden.core.system.processes import Bounds, ProgramStoppedError
 
 _AT_ONCE: Final = 200
 """Names in one question, so that it fits into any pipe."""

@@ -11,10 +11,10 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.git.failures import missing, refusal
+from lockwarden.core.git.errors import missing, refusal
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Entry, ObjectKind
-from lockwarden.core.git.program import Git
-from lockwarden.core.git.running import GitOutput
+from lockwarden.core.git.process import GitOutput
 from lockwarden.core.values.errors import GitError
 
 OBJECT_ID: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")

@@ -13,10 +13,10 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.failures import missing
+from lockwarden.core.git.errors import missing
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.listing import listing_of
 from lockwarden.core.git.objects import object_id, read_object, sizes
-from lockwarden.core.git.program import Git
 from lockwarden.core.values.line_ends import with_line_feeds
 
 LEAST_SIMILARITY: Final = 0.5

@@ -10,8 +10,9 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.git import history, revisions
-from lockwarden.core.git import sides as unfinished
-from lockwarden.core.git.failures import refusal
+from lockwarden.core.git import merge_sides as unfinished
+from lockwarden.core.git.errors import refusal
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.listing import files_of, tracked, unmerged
 from lockwarden.core.git.mainline import earlier_files, earlier_states
 from lockwarden.core.git.model import (
@@ -24,8 +25,7 @@ from lockwarden.core.git.model import (
     Side,
     Suggestion,
 )
-from lockwarden.core.git.places import folder_with_git, inside, places_of, way_of
-from lockwarden.core.git.program import Git
+from lockwarden.core.git.paths import folder_with_git, inside, places_of, way_of
 from lockwarden.core.git.renames import files_named, paths_at, source_of
 from lockwarden.core.git.trees import entry_at, nearest, read_file, read_plain
 from lockwarden.core.values.errors import GitError

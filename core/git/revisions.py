@@ -10,12 +10,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.git.failures import is_refused, refusal
-from lockwarden.core.git.full_names import beginning_with, full_name
+from lockwarden.core.git.errors import is_refused, refusal
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Commit, Revision
 from lockwarden.core.git.objects import OBJECT_ID, commit_of, object_named, sizes
-from lockwarden.core.git.program import Git
-from lockwarden.core.git.running import GitOutput
+from lockwarden.core.git.process import GitOutput
+from lockwarden.core.git.ref_names import beginning_with, full_name
 from lockwarden.core.values.errors import GitError, UnknownRevisionError
 from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.printable import reveal

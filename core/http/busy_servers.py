@@ -9,7 +9,7 @@ from typing import Final
 from lockwarden.core.http.documents import some_body
 from lockwarden.core.http.exchanges import HttpResponse, Stopwatch
 from lockwarden.core.http.retries import LONGEST_WAIT, Retry, limits_requests, pause_asked
-from lockwarden.core.http.server_words import quoted, words_in
+from lockwarden.core.http.server_messages import quoted, words_in
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -16,7 +16,6 @@ import httpx
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import Report, RetryScheduled, ignore
-from lockwarden.core.http.connections import open_client
 from lockwarden.core.http.documents import HttpDocument, read_document
 from lockwarden.core.http.exchanges import (
     HostSlots,
@@ -28,23 +27,24 @@ from lockwarden.core.http.exchanges import (
     exchange,
 )
 from lockwarden.core.http.host_tokens import CredentialsLookup, HostTokens, no_credentials
-from lockwarden.core.http.proxies import uses_proxy
+from lockwarden.core.http.interceptor import LIVE, DocumentQuestion, Tape
 from lockwarden.core.http.redirect_policy import MOST_REDIRECTS
 from lockwarden.core.http.request_reporting import RequestReporting
 from lockwarden.core.http.retries import Retry, RetryBudget, limits_requests, may_pass
-from lockwarden.core.http.server_words import secrets_of, unmistakable
-from lockwarden.core.http.settings import HttpSettings
-from lockwarden.core.http.tape import LIVE, DocumentQuestion, Tape
-from lockwarden.core.http.tls import issuer_shown_by
+from lockwarden.core.http.server_messages import secrets_of, unmistakable
+from lockwarden.core.http.transport.connections import open_client
+from lockwarden.core.http.transport.proxies import uses_proxy
+from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.http.transport.tls import issuer_shown_by
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import first_url, host_of, readable, redacted
 
 if TYPE_CHECKING:
-    from lockwarden.core.http.elsewhere import PackagesElsewhere
     from lockwarden.core.http.package_streams import AnswerHead, PackageStream
-    from lockwarden.core.http.transport_errors import TransportFailure
+    from lockwarden.core.http.remote_workers import PackagesElsewhere
+    from lockwarden.core.http.transport.errors import TransportFailure
     from lockwarden.core.values.secret import Secret
 
 _ISSUER_SECONDS: Final = 5.0
@@ -360,7 +360,7 @@ class HttpClient:
                 return Retry(error=error)
             raise
         except (httpx.TransportError, OSError) as error:
-            from lockwarden.core.http.transport_errors import explain_transport_error
+            from lockwarden.core.http.transport.errors import explain_transport_error
 
             return Retry(
                 error=explain_transport_error(error, host=host_of(reply.url), in_body=True).error(stage, error)
@@ -368,7 +368,7 @@ class HttpClient:
 
     async def _again(self, cause: Exception, url: httpx.URL, stage: Stage) -> Retry:
         """What to do about trouble before an answer: try again, or raise the error."""
-        from lockwarden.core.http.transport_errors import explain_transport_error
+        from lockwarden.core.http.transport.errors import explain_transport_error
 
         failure = explain_transport_error(cause, host=host_of(url), in_body=False)
         if failure.code == ProblemCode.TLS_CERTIFICATE:
@@ -381,7 +381,7 @@ class HttpClient:
     async def _with_issuer(self, failure: TransportFailure, url: httpx.URL) -> TransportFailure:
         if self._transport is not None or uses_proxy(self.settings.proxies, url):
             return failure
-        from lockwarden.core.http.transport_errors import with_issuer
+        from lockwarden.core.http.transport.errors import with_issuer
 
         issuer = await issuer_shown_by(url.host, url.port or 443, seconds=_ISSUER_SECONDS)
         return with_issuer(failure, issuer)

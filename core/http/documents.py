@@ -12,10 +12,10 @@ from typing import Final
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.http.content_encoding import EncodedEndError, EncodingError, is_encoded
 from lockwarden.core.http.exchanges import HttpResponse, announced_length, body_of, encoding_of
-from lockwarden.core.http.server_words import WITHHELD, holds, unmistakable, words_in
-from lockwarden.core.system.allowance import current_allowance
+from lockwarden.core.http.server_messages import WITHHELD, holds, unmistakable, words_in
+from lockwarden.core.http.transport.content_encoding import EncodedEndError, EncodingError, is_encoded
+from lockwarden.core.system.budget import current_allowance
 from lockwarden.core.values.errors import BadAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redacted

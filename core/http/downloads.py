@@ -13,14 +13,14 @@ from typing import Final, Self
 import msgspec
 from msgspec import Struct
 
+from lockwarden.core.cache.incoming_packages import Arrival
+from lockwarden.core.cache.local_packages import StoredPackage
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.busy_servers import phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.package_streams import PASSING_CODES, AnswerHead, PackageStream
 from lockwarden.core.http.retries import Retry, RetryBudget
-from lockwarden.core.http.server_words import quoted, secrets_of, words_in
-from lockwarden.core.store.incoming_packages import Arrival
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.packages_on_disk import StoredPackage
+from lockwarden.core.http.server_messages import quoted, secrets_of, words_in
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -12,7 +12,6 @@ import httpx
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.http.content_encoding import decoded
 from lockwarden.core.http.redirect_policy import (
     REDIRECTS,
     check_count,
@@ -22,6 +21,7 @@ from lockwarden.core.http.redirect_policy import (
     unreadable_target,
 )
 from lockwarden.core.http.request_reporting import UNREPORTED, RequestReporting
+from lockwarden.core.http.transport.content_encoding import decoded
 from lockwarden.core.system.release_timeouts import queue_for
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.urls import host_of, redacted

@@ -11,12 +11,12 @@ from typing import Final, Self
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.http.content_encoding import EncodedEndError, EncodingError, is_encoded
 from lockwarden.core.http.exchanges import HttpResponse, announced_length, body_of, encoding_of
 from lockwarden.core.http.request_reporting import UNREPORTED, RequestReporting
 from lockwarden.core.http.retries import limits_requests
-from lockwarden.core.http.settings import HttpSettings
-from lockwarden.core.http.transport_errors import explain_transport_error
+from lockwarden.core.http.transport.content_encoding import EncodedEndError, EncodingError, is_encoded
+from lockwarden.core.http.transport.errors import explain_transport_error
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import host_of, redacted

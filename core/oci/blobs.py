@@ -10,15 +10,15 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.cache.local_packages import StoredPackage
+from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.downloads import download
 from lockwarden.core.http.package_streams import PackageStream
-from lockwarden.core.oci.access import Access
-from lockwarden.core.oci.answers import sentence
+from lockwarden.core.oci.authentication import Access
 from lockwarden.core.oci.documents import Descriptor
+from lockwarden.core.oci.error_responses import sentence
 from lockwarden.core.oci.registry import Registries, unsuccessful
-from lockwarden.core.store.known_facts import KnownPackage
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.packages_on_disk import StoredPackage
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.problem_codes import ProblemCode

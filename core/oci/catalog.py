@@ -7,9 +7,9 @@ from typing import Final
 import msgspec
 
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.oci.access import Access
-from lockwarden.core.oci.answers import status_in_words
-from lockwarden.core.oci.pages import each_page
+from lockwarden.core.oci.authentication import Access
+from lockwarden.core.oci.error_responses import status_in_words
+from lockwarden.core.oci.pagination import each_page
 from lockwarden.core.oci.registry import Registries, unsuccessful
 from lockwarden.core.values.errors import BadAnswerError, InputError, NotThereError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json

@@ -7,7 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.http.documents import HttpDocument, media_type
-from lockwarden.core.oci.access import Access
+from lockwarden.core.oci.authentication import Access
 from lockwarden.core.oci.documents import Descriptor
 from lockwarden.core.oci.media_types import ACCEPTED
 from lockwarden.core.oci.registry import Registries, unsuccessful

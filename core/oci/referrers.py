@@ -13,12 +13,12 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.oci.access import Access
+from lockwarden.core.oci.authentication import Access
 from lockwarden.core.oci.blobs import Blobs
 from lockwarden.core.oci.documents import Descriptor, ImageDocument, read_image, read_index
 from lockwarden.core.oci.manifests import Manifest, Manifests
 from lockwarden.core.oci.media_types import OCI_INDEX, OCI_MANIFEST
-from lockwarden.core.oci.pages import each_page
+from lockwarden.core.oci.pagination import each_page
 from lockwarden.core.oci.registry import Registries, unsuccessful
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError

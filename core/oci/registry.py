@@ -14,10 +14,10 @@ from msgspec import Struct
 
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.tape import DocumentQuestion
-from lockwarden.core.oci.access import CATALOG_SCOPE, Access, pull_scope
-from lockwarden.core.oci.answers import status_in_words
+from lockwarden.core.http.interceptor import DocumentQuestion
+from lockwarden.core.oci.authentication import CATALOG_SCOPE, Access, pull_scope
 from lockwarden.core.oci.credentials import NoCredentials, OciCredentialsLookup
+from lockwarden.core.oci.error_responses import status_in_words
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.problem_codes import ProblemCode

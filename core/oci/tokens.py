@@ -13,8 +13,8 @@ from msgspec import Struct
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.redirect_policy import MOST_OF_A_TOKEN
-from lockwarden.core.oci.answers import status_in_words
 from lockwarden.core.oci.credentials import OciCredential
+from lockwarden.core.oci.error_responses import status_in_words
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -5,11 +5,11 @@ from __future__ import annotations
 import posixpath
 from typing import Final
 
-from lockwarden.core.document_signatures.allowed_signers import NO_SIGNERS, AllowedSigners, read_allowed_signers
-from lockwarden.core.document_signatures.minisign import read_minisign_key
 from lockwarden.core.hcl.blocks import BlockReader, PlacedText
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, shown_name
 from lockwarden.core.policy.other_signers import NamedFile
+from lockwarden.core.signing.ssh.allowed_signers import NO_SIGNERS, AllowedSigners, read_allowed_signers
+from lockwarden.core.signing.ssh.minisign import read_minisign_key
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.public_keys import read_key_name
 from lockwarden.core.values.signature_schemes import SignatureScheme

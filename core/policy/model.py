@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.document_signatures.allowed_signers import NO_SIGNERS, AllowedSigners
+from lockwarden.core.signing.ssh.allowed_signers import NO_SIGNERS, AllowedSigners
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignatureScheme

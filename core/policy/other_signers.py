@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, TypeVar
 
-from lockwarden.core.document_signatures.minisign import read_minisign_key
 from lockwarden.core.hcl.blocks import BlockReader, PlacedText
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, shown_name
-from lockwarden.core.oci_signatures.keys import load_key
 from lockwarden.core.policy.model import OtherKey, Rule, TrustedIdentity
+from lockwarden.core.signing.cosign.keys import load_key
+from lockwarden.core.signing.ssh.minisign import read_minisign_key
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.public_keys import fingerprint_of, read_key_name, read_time, spki_of

@@ -80,12 +80,12 @@ def judged(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
     seen, material = replace(seen, rule=""), seen.material  # which rule it is, nobody but the policy says
     if seen.state is EvidenceState.NO_KNOWN_KEY and material is not None:
         if material.kind is MaterialKind.IDENTITY_BUNDLE:
-            from lockwarden.core.oci_signatures.by_identity import claiming
             from lockwarden.core.policy.signing_identities import by_identities
+            from lockwarden.core.signing.cosign.keyless import claiming
 
             return by_identities(claiming(seen, material), material, rules.identities, rules.version)
         keys = [each.public_key for each in rules.known_keys if each.scheme is seen.scheme and each.public_key]
-        from lockwarden.core.oci_signatures.by_keys import by_keys
+        from lockwarden.core.signing.cosign.key_verification import by_keys
 
         seen = by_keys(seen, material, map(spki_of, keys))
     return _named(seen, rules) if seen.state is EvidenceState.GOOD else seen

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Iterator
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.seen_signatures import SeenSignature, SignatureMaterial
-from lockwarden.core.oci_signatures.by_identity import by_identity
 from lockwarden.core.policy.model import TrustedIdentity
+from lockwarden.core.signing.cosign.keyless import by_identity
 from lockwarden.core.values.signature_schemes import EvidenceState, Signer
 
 

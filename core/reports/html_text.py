@@ -7,7 +7,7 @@ import hashlib
 import html
 from typing import Final, NewType
 
-from lockwarden.core.reports.bounds import shortened
+from lockwarden.core.reports.model.limits import shortened
 from lockwarden.core.values.printable import inert, reveal
 
 Html = NewType("Html", str)

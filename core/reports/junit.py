@@ -14,23 +14,23 @@ from xml.etree import ElementTree as ET
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.bounds import first_of, shortened
-from lockwarden.core.reports.configuration_lines import describe_configuration
-from lockwarden.core.reports.failures import FindingsOnce, findings_once
-from lockwarden.core.reports.findings import Finding, findings_of_run
-from lockwarden.core.reports.headline import headline
-from lockwarden.core.reports.located_module_findings import (
+from lockwarden.core.modules.rules.review import ModuleReview
+from lockwarden.core.reports.model.configuration_lines import describe_configuration
+from lockwarden.core.reports.model.failures import FindingsOnce, findings_once
+from lockwarden.core.reports.model.findings import Finding, findings_of_run
+from lockwarden.core.reports.model.headline import headline
+from lockwarden.core.reports.model.limits import first_of, shortened
+from lockwarden.core.reports.model.module_findings import (
     LocatedModuleFinding,
     findings_of_listing,
     findings_of_lock,
     listing_headline,
     lock_line,
 )
-from lockwarden.core.reports.module_report import call_name
-from lockwarden.core.reports.result import FileResult, RunResult, UsedConfiguration
-from lockwarden.core.reports.standards_lines import standards_line
-from lockwarden.core.review.answers import Answer
-from lockwarden.core.review.module_review import ModuleReview
+from lockwarden.core.reports.model.module_lines import call_name
+from lockwarden.core.reports.model.policy_lines import standards_line
+from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
+from lockwarden.core.review.status import Answer
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.printable import inert, reveal
 from lockwarden.core.values.problem_codes import ProblemCode

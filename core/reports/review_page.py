@@ -12,11 +12,11 @@ from collections.abc import Iterable, Iterator
 from html import escape
 from typing import Final
 
-from lockwarden.core.reports.decision_lines import decided
-from lockwarden.core.reports.findings import LocatedFinding, findings_of_file
-from lockwarden.core.reports.headline import answer_of, answer_of_run, headline_details
-from lockwarden.core.reports.result import FileResult, RunResult
-from lockwarden.core.reports.standards_lines import standards_line
+from lockwarden.core.reports.model.findings import LocatedFinding, findings_of_file
+from lockwarden.core.reports.model.headline import answer_of, answer_of_run, headline_details
+from lockwarden.core.reports.model.policy_lines import standards_line
+from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.reports.text.decisions import decided
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow

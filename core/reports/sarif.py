@@ -13,14 +13,18 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.reports.configuration_lines import ConfigurationJson
-from lockwarden.core.reports.failures import Waiting, findings_once, paths_of
-from lockwarden.core.reports.findings import Finding, findings_of_run, release_of
-from lockwarden.core.reports.in_several_files import MOST_NAMED
-from lockwarden.core.reports.json_text import Json, json_text
-from lockwarden.core.reports.located_module_findings import LocatedModuleFinding, findings_of_modules, lock_line
-from lockwarden.core.reports.meanings import meaning_of
-from lockwarden.core.reports.result import FileResult, RunResult, UsedConfiguration
+from lockwarden.core.modules.rules.review import placed
+from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
+from lockwarden.core.reports.model.failures import Waiting, findings_once, paths_of
+from lockwarden.core.reports.model.findings import Finding, findings_of_run, release_of
+from lockwarden.core.reports.model.grouping import MOST_NAMED
+from lockwarden.core.reports.model.incomplete_sources import OpenRequest, unanswered
+from lockwarden.core.reports.model.json_text import Json, json_text
+from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, findings_of_modules, lock_line
+from lockwarden.core.reports.model.pending import group_by_key
+from lockwarden.core.reports.model.policy_lines import by_standards
+from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
 from lockwarden.core.reports.sarif_results import (
     MAX_TEXT,
     Located,
@@ -29,11 +33,7 @@ from lockwarden.core.reports.sarif_results import (
     message_json,
     result_json,
 )
-from lockwarden.core.reports.standards_lines import by_standards
-from lockwarden.core.reports.unanswered import OpenRequest, unanswered
-from lockwarden.core.reports.waiting import group_by_key
 from lockwarden.core.review.exit_codes import ExitCode, in_words
-from lockwarden.core.review.module_review import placed
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values.printable import reveal
 from lockwarden.core.values.problem_codes import ProblemCode

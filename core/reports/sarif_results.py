@@ -12,10 +12,10 @@ from urllib.parse import quote
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
-from lockwarden.core.reports.bounds import first_of, shortened
-from lockwarden.core.reports.findings import LocatedFinding
-from lockwarden.core.reports.json_text import Json
-from lockwarden.core.reports.located_module_findings import LocatedModuleFinding
+from lockwarden.core.reports.model.findings import LocatedFinding
+from lockwarden.core.reports.model.json_text import Json
+from lockwarden.core.reports.model.limits import first_of, shortened
+from lockwarden.core.reports.model.module_findings import LocatedModuleFinding
 from lockwarden.core.values.printable import reveal
 
 Located: TypeAlias = LocatedFinding | LocatedModuleFinding

@@ -14,13 +14,13 @@ from lockwarden.core.evidence.observations import ReportedByTrustedMirror
 from lockwarden.core.evidence.source_answers import PackageFacts, Problem, SourceAnswer
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
-from lockwarden.core.review.evidence import Evidence
 from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.requirements import ApprovalOf, covered_by, meets_signed_rule, place_problems
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity

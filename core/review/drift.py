@@ -11,7 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.moves import twins
+from lockwarden.core.review.changes.registry_moves import twins
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.versions import Version

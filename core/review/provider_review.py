@@ -9,12 +9,12 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.bulk_refusals import suggestion
-from lockwarden.core.review.change_kinds import Change, ChangeKind
+from lockwarden.core.review.bulk_exclusions import suggestion
+from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.exit_codes import ExitCode, code_for
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity

@@ -15,8 +15,8 @@ from lockwarden.core.evidence.observations import (
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
-from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.open_questions import open_questions
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.pending_checks import open_questions
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash
 from lockwarden.core.values.hints import Action, Hint

@@ -14,16 +14,16 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.review.answers import Answer
-from lockwarden.core.review.changes import removed_entries
+from lockwarden.core.review.changes.model import removed_entries
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey, default_decision
+from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.exit_codes import ExitCode, code_for, worst
-from lockwarden.core.review.open_codes import OPEN_CODES, OPEN_STANDARDS
-from lockwarden.core.review.provider_judging import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.status import Answer
+from lockwarden.core.review.verdicts.incomplete_codes import OPEN_CODES, OPEN_STANDARDS
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -17,13 +17,13 @@ from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.dispositions import NOTHING, HashDisposition
 from lockwarden.core.evidence.observations import ComputedLocally, Observation, ReportedByRegistry, SignedBy
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.changes import comparable
-from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.locked_elsewhere import ONE_IS_RIGHT, LockedElsewhere, alarming
+from lockwarden.core.review.changes.model import comparable
+from lockwarden.core.review.changes.other_versions import ONE_IS_RIGHT, LockedElsewhere, alarming
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
-from lockwarden.core.review.sentences import Reason, ReasonKind, Tone
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
-from lockwarden.core.review.verdicts import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
+from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
 from lockwarden.core.values.hashes import H1, ZH, Hash
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.signature_schemes import Signer

@@ -21,7 +21,7 @@ from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.packets import MalformedPacketError
 from lockwarden.core.signatures.signature_packets import SignaturePacket
 from lockwarden.core.signatures.status import StatusLog
-from lockwarden.core.system.programs import temporary_folder
+from lockwarden.core.system.processes import temporary_folder
 from lockwarden.core.values.errors import ToolError
 
 _KEYRINGS: Final = ("pubring.kbx", "pubring.gpg")

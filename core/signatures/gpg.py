@@ -21,8 +21,8 @@ import gnupg
 
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.status import StatusLog
-from lockwarden.core.system.allowance import Allowance, AuditLimits
-from lockwarden.core.system.programs import Stop, Stream, drained
+from lockwarden.core.system.budget import Allowance, AuditLimits
+from lockwarden.core.system.processes import Stop, Stream, drained
 from lockwarden.core.values.errors import ToolError
 
 OLDEST_VERSION: Final = (2, 2)

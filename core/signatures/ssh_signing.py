@@ -14,9 +14,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.document_signatures.ssh_signature import BEGIN, SshSignature, read_ssh_signature
-from lockwarden.core.document_signatures.verification import is_good_ssh
-from lockwarden.core.system.programs import find_program, search_path, temporary_folder
+from lockwarden.core.signing.ssh.ssh_signature import BEGIN, SshSignature, read_ssh_signature
+from lockwarden.core.signing.ssh.verification import is_good_ssh
+from lockwarden.core.system.processes import find_program, search_path, temporary_folder
 from lockwarden.core.values.errors import InputError, ToolError
 from lockwarden.core.values.printable import reveal
 

@@ -17,9 +17,9 @@ from lockwarden.core.signatures.gpg import INSTALL_HINT, BoundedGpg, Cancellatio
 from lockwarden.core.signatures.judge import DecidingSignature, Undecided, choose, judge
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.seen import key_seen
-from lockwarden.core.system.allowance import Allowance, current_allowance
 from lockwarden.core.system.blocking import in_thread
-from lockwarden.core.system.programs import find_program
+from lockwarden.core.system.budget import Allowance, current_allowance
+from lockwarden.core.system.processes import find_program
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.key_copies import merge_key_copies
 from lockwarden.core.values.signing_keys import KeyJudgement, KeySeen, SignatureReport, SignatureState

@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.events import PackageChecked, PackageProgress, Report
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts
-from lockwarden.core.sources.once import Once
+from lockwarden.core.sources.single_flight import Once
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version

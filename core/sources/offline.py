@@ -8,8 +8,8 @@ from typing import Final
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef
-from lockwarden.core.sources.absent_release import AbsentRelease
-from lockwarden.core.sources.port import OpenRelease
+from lockwarden.core.sources.interface import OpenRelease
+from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform

@@ -11,9 +11,9 @@ from typing import Final
 
 from lockwarden.core.archives.facts import ArchiveFacts
 from lockwarden.core.archives.oddities import Oddity, OddityCode
+from lockwarden.core.cache.package_metadata import KnownPackage
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.store.known_facts import KnownPackage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode

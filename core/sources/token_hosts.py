@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceAnswer, SourceRef
-from lockwarden.core.sources.port import OpenRelease, Source
+from lockwarden.core.sources.interface import OpenRelease, Source
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

@@ -9,11 +9,11 @@ import os
 import stat
 from pathlib import Path
 
-from lockwarden.core.configuration.files import Folder, Limits, Spending, body_of
-from lockwarden.core.configuration.reading import required_in
-from lockwarden.core.configuration.requirements import Required
-from lockwarden.core.configuration.syntax import Body, UnreadableProblem
-from lockwarden.core.system.opening import open_to_read
+from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.tfconfig.files import Folder, Limits, Spending, body_of
+from lockwarden.core.tfconfig.reading import required_in
+from lockwarden.core.tfconfig.requirements import Required
+from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values.clients import Client
 
 

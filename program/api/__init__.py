@@ -25,24 +25,24 @@ from lockwarden.api.results import (
     convert_result,
 )
 from lockwarden.core.archives.inspection import inspect_open_archive
-from lockwarden.core.engine import locking
-from lockwarden.core.engine.check import run_check
-from lockwarden.core.engine.client_lock_files import read_for_client
-from lockwarden.core.engine.lock_files import load_all
-from lockwarden.core.engine.options import AuditOptions, GivenOptions, read_options
-from lockwarden.core.engine.process_runtime import finder_for, guarded_runtime, prepare_cache
-from lockwarden.core.engine.runtime import Runtime
+from lockwarden.core.audit.options import AuditOptions, GivenOptions, read_options
+from lockwarden.core.audit.process_runtime import finder_for, guarded_runtime, prepare_cache
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.cache.package_files import OpenFile
+from lockwarden.core.cache.unpacked_packages import inspect_folder
+from lockwarden.core.commands import lock as locking
+from lockwarden.core.commands.check import run_check
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.review.verdicts import Verdict
-from lockwarden.core.store.package_files import OpenFile
-from lockwarden.core.store.unpacked_folders import inspect_folder
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenError, ToolError
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.values.severity import Severity
+from lockwarden.core.workspace.files.client_lock_files import read_for_client
+from lockwarden.core.workspace.lock_files import load_all
 
 __all__ = [
     "AddedHash",

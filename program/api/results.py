@@ -6,12 +6,12 @@ from msgspec import Struct
 from msgspec.structs import asdict, replace
 
 from lockwarden.core.archives.oddities import Oddity
-from lockwarden.core.engine import locking
+from lockwarden.core.commands import lock as locking
 from lockwarden.core.evidence.source_answers import SourceRef
-from lockwarden.core.reports.findings import LocatedFinding, findings_of_run
-from lockwarden.core.reports.located_module_findings import LocatedModuleFinding, findings_of_modules
-from lockwarden.core.reports.result import RunResult
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.reports.model.findings import LocatedFinding, findings_of_run
+from lockwarden.core.reports.model.module_findings import LocatedModuleFinding, findings_of_modules
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

@@ -15,15 +15,15 @@ from pathlib import Path
 from builders.stored_packages import receive
 from servers.killing import Work, kill_at_each_step
 
-from lockwarden.core.engine.lock_file_saving import save
-from lockwarden.core.engine.registries.applying import apply_journal
-from lockwarden.core.engine.registries.journals import OpenJournal, read_journals
-from lockwarden.core.engine.registries.metadata_files import metadata_files
+from lockwarden.core.backfill.apply import apply_journal
+from lockwarden.core.backfill.journals import OpenJournal, read_journals
+from lockwarden.core.backfill.metadata_files import metadata_files
+from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.registry_metadata.journal_lines import read_journal
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.user_key import KEY_FILE, UserKey
-from lockwarden.core.system.own_files import save_own_file
+from lockwarden.core.system.project_files import save_own_file
+from lockwarden.core.workspace.files.lock_file_saving import save
 
 LINK = "link"
 OWN_FILE = "own.hcl"

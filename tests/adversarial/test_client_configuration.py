@@ -13,9 +13,9 @@ from adversarial.scene import BOTH, PLATFORMS, Scene, entry, packages
 from builders.three_providers import HOST, MIRROR
 from fakes.driving import Driver, drive
 
-from lockwarden.cli.on_screen import ReviewOnScreen, app_for
-from lockwarden.core.engine.options import GivenOptions, read_options
-from lockwarden.core.engine.process_runtime import guarded_runtime
+from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
+from lockwarden.core.audit.options import GivenOptions, read_options
+from lockwarden.core.audit.process_runtime import guarded_runtime
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.demo.mirrors import Mirrored
 from lockwarden.demo.releases import Release

@@ -17,9 +17,9 @@ import pytest
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, Answered, Scene, entry
 
-from lockwarden.core.engine.lock_file_saving import save
-from lockwarden.core.system.own_files import save_own_file
+from lockwarden.core.system.project_files import save_own_file
 from lockwarden.core.values.errors import SaveError
+from lockwarden.core.workspace.files.lock_file_saving import save
 from lockwarden.demo.lockfile import NAME
 from lockwarden.demo.releases import Release
 

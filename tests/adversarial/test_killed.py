@@ -19,19 +19,19 @@ from builders.thorough import THOROUGH
 from servers.installed import PATIENCE
 from servers.warm import started
 
-from lockwarden.core.engine.lock_file_saving import save
+from lockwarden.core.cache.maintenance import clear_facts, clear_packages
+from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.policy.edit import with_signing_key
 from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, written
 from lockwarden.core.registry_metadata.model import package_key
-from lockwarden.core.store.kept_facts import clear_facts, clear_packages
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.user_key import KEY_FILE, UserKey
-from lockwarden.core.system.own_files import save_own_file
+from lockwarden.core.system.project_files import save_own_file
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.workspace.files.lock_file_saving import save
 from lockwarden.demo.lockfile import LockEntry, lock_text
 from lockwarden.demo.packages import DemoPackage
 

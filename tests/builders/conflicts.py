@@ -6,10 +6,10 @@ from collections.abc import Iterable
 
 from builders.audits import LINUX
 from builders.reading import SECOND_READER
+from lockwarden.core.conflicts.merge import Choices
+from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile, resolution
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, conflicted
-from lockwarden.core.review.resolution import Resolution, ResolvedFile, resolution
-from lockwarden.core.review.resolving import Choices
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 

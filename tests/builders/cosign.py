@@ -17,9 +17,9 @@ from msgspec.structs import replace
 
 from builders.audits import MIRROR, answer, audit
 from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.oci_signatures.parsing import from_bundle, from_layer
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
+from lockwarden.core.signing.cosign.parsing import from_bundle, from_layer
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import SignatureScheme, SignedDocument, SignedKind
 

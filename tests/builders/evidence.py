@@ -18,24 +18,24 @@ import msgspec
 from msgspec.structs import replace
 
 from builders.reading import parse
+from lockwarden.core.audit.batch import audit_files
+from lockwarden.core.audit.evidence_recording import made_bundle, recorder_for
+from lockwarden.core.audit.evidence_replay import OpenedEvidence
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.bundles.archive import read_bundle, written
 from lockwarden.core.bundles.model import Bundle, BundleRecord
-from lockwarden.core.bundles.replaying import Replayer
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.evidence_recording import made_bundle, recorder_for
-from lockwarden.core.engine.lock_files import Loaded
-from lockwarden.core.engine.many_files import audit_files
-from lockwarden.core.engine.opened_evidence import OpenedEvidence
-from lockwarden.core.engine.options import AuditOptions
-from lockwarden.core.engine.runtime import Runtime
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.bundles.replay import Replayer
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.reports.json_report import json_report
-from lockwarden.core.reports.result import RunResult
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.workspace.lock_files import Loaded
 
 LINUX = Platform("linux", "amd64")
 MADE = datetime(2026, 11, 1, 12, tzinfo=UTC)

@@ -12,13 +12,13 @@ from typing import Any
 from servers.golden import WORLD
 
 from builders.zips import plain
+from lockwarden.core.cache.local_packages import StoreLimits
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, ignore
 from lockwarden.core.evidence.source_answers import PackageFacts, SourceAnswer, SourceKind
+from lockwarden.core.sources.interface import Source
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
-from lockwarden.core.sources.port import Source
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.packages_on_disk import StoreLimits
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

@@ -14,13 +14,13 @@ from servers.golden import WORLD, GoldenWorld
 from servers.https import HttpsServer
 from servers.played import Played, transport_of
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, ignore
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.host_tokens import no_credentials
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

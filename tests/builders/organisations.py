@@ -9,15 +9,15 @@ from msgspec.structs import replace
 from builders.audits import ADDRESS, DARWIN, LINUX, ORIGIN, answer, audit, origin_with, reported, zh, zh_list
 from builders.run_results import KEY, SIGNATURE, locked, review_of
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
-from lockwarden.core.reports.organisation.result import (
+from lockwarden.core.organisation.reports.result import (
     OrganisationResult,
     RepositoryFile,
     RepositoryProblem,
     RepositoryResult,
 )
-from lockwarden.core.reports.result import FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash

@@ -27,7 +27,7 @@ from lockwarden.core.evidence.observations import Document, Observation
 from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule, TrustedKey, TrustedMirror
-from lockwarden.core.review.changes import BaseSide
+from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

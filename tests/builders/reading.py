@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 
-from lockwarden.core.engine import lock_file_reading
 from lockwarden.core.lockfile import edit
 from lockwarden.core.lockfile import read as reading
 from lockwarden.core.lockfile.edit import HashChange
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.workspace.files import lock_file_reading
 
 SECOND_READER = SecondReader()
 parse = partial(reading.parse, second_reader=SECOND_READER)

@@ -10,7 +10,7 @@ from typing import Any
 from lockwarden.core.archives.inspection import ArchiveFacts, Oddity
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.sources.protocols.registry_documents import MetadataAnswer
-from lockwarden.core.sources.registry.answer import PlatformAnswer
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import read_sums
 from lockwarden.core.values.addresses import ProviderAddress

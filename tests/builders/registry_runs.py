@@ -18,14 +18,14 @@ from servers.played import Played, transport_of
 from servers.proxy import Proxy
 
 from builders.remembering import RememberingVerifier
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.source_answers import Audit, SourceAnswer
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
-from lockwarden.core.sources.port import SignatureVerifierPort
+from lockwarden.core.sources.interface import SignatureVerifierPort
 from lockwarden.core.sources.registry.source import RegistrySource
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.platforms import Platform

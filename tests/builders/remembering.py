@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from lockwarden.core.sources.port import SignatureVerifierPort
+from lockwarden.core.sources.interface import SignatureVerifierPort
 from lockwarden.core.values.signing_keys import SignatureReport
 
 

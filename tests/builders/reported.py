@@ -10,9 +10,9 @@ from builders.reading import parse
 from builders.run_results import KEY, SIGNATURE, locked, review_of, run_of
 from builders.standards import approval, side, standards
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceAnswer
-from lockwarden.core.reports.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.problem_codes import ProblemCode

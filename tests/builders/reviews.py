@@ -8,8 +8,8 @@ from builders.audits import ADDRESS, LINUX
 from builders.reading import parse
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

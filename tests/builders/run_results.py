@@ -8,9 +8,9 @@ from datetime import UTC, datetime
 from builders.audits import ADDRESS, FINGERPRINT, LINUX, ORIGIN, SIGNED_AT, SUMS, VERSION
 from lockwarden.core.evidence.source_answers import Audit, DocumentSignature
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
-from lockwarden.core.reports.result import FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -10,8 +10,8 @@ from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, TrustedKey
-from lockwarden.core.review.changes import BaseSide
-from lockwarden.core.review.standards import Standards
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.context import Standards
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import Hash

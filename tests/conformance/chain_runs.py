@@ -15,17 +15,17 @@ from typing import Any, Final
 from builders.run_results import locked
 from conformance.recordings import FOLDER
 
+from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.coverage.chain import ChainVerdict, chain_of
-from lockwarden.core.engine.audit import AuditPlan, PlatformChoice, ReleasePlan, run_audit
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.interface import SignatureVerifierPort, Source
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
-from lockwarden.core.sources.port import SignatureVerifierPort, Source
 from lockwarden.core.sources.registry.source import RegistrySource
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -9,7 +9,7 @@ from conformance.recordings import Result
 
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 
 
 def installable(review: ProviderReview) -> bool:

@@ -17,8 +17,8 @@ from servers.https import Respond
 from servers.journal import Request
 
 from lockwarden.core.review.review import Review
+from lockwarden.core.sources.interface import Source
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
-from lockwarden.core.sources.port import Source
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.demo.world import Response

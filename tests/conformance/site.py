@@ -25,19 +25,19 @@ from servers.journal import Journal
 from servers.played import Played
 from servers.proxy import Proxy, proxying
 
-from lockwarden.core.engine.audit import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.host_tokens import CredentialsLookup, no_credentials
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
-from lockwarden.core.sources.port import SignatureVerifierPort, Source
-from lockwarden.core.store.packages import PackageStore
+from lockwarden.core.sources.interface import SignatureVerifierPort, Source
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from conformance.config_home import RECORDED, Home
 
-from lockwarden.core.cli_config.serving import effective_installation, serves
+from lockwarden.core.cli_config.method_selection import effective_installation, serves
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import CliConfigError
 from lockwarden.core.values.severity import Severity

@@ -17,8 +17,8 @@ from typing import Any
 import pytest
 from conformance.config_home import RECORDED, Home
 
-from lockwarden.core.cli_config.settings import BasicCredential, TokenCredential
-from lockwarden.core.cli_config.stores import oci_credential_store, token_store
+from lockwarden.core.cli_config.credentials.stores import oci_credential_store, token_store
+from lockwarden.core.cli_config.parser.settings import BasicCredential, TokenCredential
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.severity import Severity
 

@@ -31,7 +31,7 @@ from servers.journal import Request
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import Stage
 
 WORDS = {

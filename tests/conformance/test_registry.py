@@ -31,7 +31,7 @@ from conformance.site import (
 from servers.authority import Authority
 
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.reports.json_report import json_report
+from lockwarden.core.reports.json.report import json_report
 from lockwarden.core.review.review import Review
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.clients import Client, ClientSettings

@@ -26,11 +26,11 @@ from conformance.site import (
     provider,
 )
 
-from lockwarden.core.engine.audit import PlatformChoice
+from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey, choices, next_choice
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -15,7 +15,7 @@ from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.host_tokens import CredentialsLookup, no_credentials
 from lockwarden.core.http.package_streams import PackageStream
 from lockwarden.core.http.retries import RetryBudget
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
 Run = Callable[..., None]

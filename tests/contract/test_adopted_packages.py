@@ -14,10 +14,10 @@ import pytest
 from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, pieces, receive, run, stored, zh
 from builders.zips import Entry, Zip, plain
 
-from lockwarden.core.store.known_facts import KnownPackage
-from lockwarden.core.store.package_files import OpenFile
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.packages_on_disk import PackagesOnDisk, StoredPackage, StoreLimits
+from lockwarden.core.cache.local_packages import PackagesOnDisk, StoredPackage, StoreLimits
+from lockwarden.core.cache.package_files import OpenFile
+from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, InputError, NoAnswerError, Stage
 
 HOSTILE = Zip(entries=plain(Entry(name="planted", content=b"A" * 4096))).bytes()

@@ -14,9 +14,9 @@ from builders.memory import MIB, at_most
 from builders.stored_packages import receive
 
 from lockwarden.core.archives.inspection import inspect_archive
-from lockwarden.core.store.incoming_packages import Arrival
-from lockwarden.core.store.package_files import READ_SIZE, ArrivingFile
-from lockwarden.core.store.packages import PackageStore
+from lockwarden.core.cache.incoming_packages import Arrival
+from lockwarden.core.cache.package_files import READ_SIZE, ArrivingFile
+from lockwarden.core.cache.packages import PackageStore
 
 CHUNK = 64 * 1024
 LARGE = 96 * MIB

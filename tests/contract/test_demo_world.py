@@ -20,22 +20,22 @@ from builders.schema import undescribed
 from servers.https import HttpsServer
 from servers.terraform import Workspace, installation
 
-from lockwarden.cli.audits import run_audits
-from lockwarden.cli.demo import demo_runtime, options_for
-from lockwarden.core.engine.lock_files import load
-from lockwarden.core.engine.many_files import audits_of
-from lockwarden.core.reports.explain import explain
-from lockwarden.core.reports.json_explanation import json_explanation
-from lockwarden.core.reports.json_keys import json_keys
-from lockwarden.core.reports.json_report import json_report
-from lockwarden.core.review.key_use import key_uses, unknown_issuers
+from lockwarden.cli.interactive.demo import demo_runtime, options_for
+from lockwarden.cli.shared.audits import run_audits
+from lockwarden.core.audit.batch import audits_of
+from lockwarden.core.reports.json.explanation import json_explanation
+from lockwarden.core.reports.json.keys import json_keys
+from lockwarden.core.reports.json.report import json_report
+from lockwarden.core.reports.text.explain import explain
+from lockwarden.core.review.signers.key_use import key_uses, unknown_issuers
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ToolError
-from lockwarden.demo.building import RECORD, DemoWorld, build, world_of
+from lockwarden.core.workspace.lock_files import load
+from lockwarden.demo.builder import RECORD, DemoWorld, build, world_of
 from lockwarden.demo.keys import KeyMaker, SigningKey
 from lockwarden.demo.packages import zipped
 from lockwarden.demo.releases import HashesShape, Release, signed
-from lockwarden.demo.story import Story
+from lockwarden.demo.scenario import Story
 from lockwarden.demo.transport import WorldTransport
 
 VERDICTS = {"confirmed", "disowned", "unexplained", "unchecked", "new", "offered"}

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from builders.audits import ADDRESS, DEFAULT_HOST_ADDRESS, h1, zh
 
-from lockwarden.core.store import known_releases
-from lockwarden.core.store.known_releases import KnownReleases
-from lockwarden.core.store.user_key import UserKey
+from lockwarden.core.cache import releases as known_releases
+from lockwarden.core.cache.releases import KnownReleases
+from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version
 

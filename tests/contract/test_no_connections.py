@@ -14,7 +14,7 @@ from servers.no_connections import over_connections, without_connections
 from servers.proxy import Proxy
 
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.demo.world import Response
 

@@ -9,8 +9,8 @@ import pytest
 from builders.organisations import missing, organisation, varied
 from servers.chromium import Browser, browsing
 
-from lockwarden.cli.organisation import in_form
-from lockwarden.core.reports.organisation.rows import OrganisationTables
+from lockwarden.cli.commands.organisation import in_form
+from lockwarden.core.organisation.reports.rows import OrganisationTables
 
 HOSTILE = "<script>window.pwned = 1</script>\u202egnp.exe<img src=https://evil.test/x onerror=pwned=1>"
 INTRUDER = """new Promise((done) => {

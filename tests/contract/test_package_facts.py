@@ -15,12 +15,12 @@ from builders.stored_packages import receive
 from builders.zips import Entry, Zip, plain
 
 from lockwarden.core.archives.inspection import ArchiveLimits
-from lockwarden.core.store import known_facts
-from lockwarden.core.store.fresh_packages import FreshPackageStore
-from lockwarden.core.store.known_facts import KnownPackage
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.packages_on_disk import StoredPackage, StoreLimits
-from lockwarden.core.store.user_key import UserKey
+from lockwarden.core.cache import package_metadata as known_facts
+from lockwarden.core.cache.fresh_packages import FreshPackageStore
+from lockwarden.core.cache.local_packages import StoredPackage, StoreLimits
+from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.values.hashes import Hash
 
 PACKAGE = Zip(entries=plain()).bytes()

@@ -16,9 +16,9 @@ from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, pieces, receive
 from builders.zips import BINARY, Entry, Zip, plain
 
 from lockwarden.core.archives.inspection import ArchiveLimits
-from lockwarden.core.store.known_facts import KnownPackage
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.packages_on_disk import StoredPackage, StoreLimits
+from lockwarden.core.cache.local_packages import StoredPackage, StoreLimits
+from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, Stage
 from lockwarden.core.values.hashes import Hash
 

@@ -15,7 +15,7 @@ from fakes.git_commands import git
 from servers.environment import environment
 from servers.installed import Lockwarden
 
-from lockwarden.demo.building import DemoWorld
+from lockwarden.demo.builder import DemoWorld
 from lockwarden.demo.lockfile import lock_text
 from lockwarden.demo.mirrors import network_mirror_site
 from lockwarden.demo.world import Response, Site, World

@@ -12,14 +12,14 @@ from fakes.keeping import MemoryKeeper
 from fakes.lock_files import HEADER, HOST, World, block, signed
 from fakes.releases import DIRECT, audit, h1, origin, release, silent
 from fakes.running import LINUX, Disk, PreparedAudit, app_of
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.conflicts.merge import Choices
+from lockwarden.core.conflicts.resolution import ResolvedFile, resolution
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, broken_markers, conflicted
 from lockwarden.core.lockfile.read import parse
-from lockwarden.core.review.resolution import ResolvedFile, resolution
-from lockwarden.core.review.resolving import Choices
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.tui.app import LockwardenApp

@@ -24,8 +24,8 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.tui.app import LockwardenApp
-from lockwarden.tui.screens.review import ReviewScreen
-from lockwarden.tui.screens.speaking import SpeakingScreen
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.base_screen import SpeakingScreen
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase

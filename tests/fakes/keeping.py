@@ -13,8 +13,8 @@ from lockwarden.core.git.model import PastRevision, Suggestion
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.changes import BaseSide
-from lockwarden.core.review.standards import Standards
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.context import Standards
 from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 
 

@@ -16,8 +16,8 @@ from fakes.releases import audit, origin, release
 from fakes.running import AUTO, LINUX, NOW, SOURCES, PreparedAudit, no_list, parse_source
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.review.context import Standards
 from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.standards import Standards
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError
 from lockwarden.tui.app import LockwardenApp

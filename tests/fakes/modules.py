@@ -14,13 +14,13 @@ from fakes.driving import Driver, app_of
 from fakes.keeping import MemoryKeeper
 from fakes.lock_files import every_verdict
 from fakes.running import AUTO, NOW, Disk
-from lockwarden.core.engine.module_files import FoundModules, ModuleFilesOnDisk
-from lockwarden.core.engine.module_resolving import OnAnswered
-from lockwarden.core.engine.options import AuditOptions
-from lockwarden.core.engine.runtime import Runtime
-from lockwarden.core.modules.listing import DiffedCall, ListedCall, ModuleListing
-from lockwarden.core.modules.package_diff import PackageDiff, PackageFile, PackageTree, package_diff
-from lockwarden.core.modules.resolution import Resolved, Unresolved
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.module_audit.files import FoundModules, ModuleFilesOnDisk
+from lockwarden.core.module_audit.resolve import OnAnswered
+from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
+from lockwarden.core.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.review.package_diff import PackageDiff, PackageFile, PackageTree, package_diff
 from lockwarden.tui.app import LockwardenApp
 
 FIRST, SECOND = "1f" * 20, "2e" * 20

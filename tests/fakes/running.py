@@ -14,8 +14,8 @@ from builders.reading import SECOND_READER, parse
 from fakes.keeping import MemoryKeeper
 from fakes.lock_files import World
 from fakes.releases import DIRECT, MIRROR
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import (
     AuditEvent,
     AuditFinished,
@@ -45,7 +45,7 @@ AUTO = PlatformChoice(wanted=frozenset({LINUX}), explain=True)
 
 @dataclass
 class PreparedAudit:
-    """Runs as `lockwarden.core.engine.audit` does: plan, lookups, a result for each provider, the end."""
+    """Runs as `lockwarden.core.audit.scheduler` does: plan, lookups, a result for each provider, the end."""
 
     audits: tuple[Audit, ...]
     earlier: tuple[Audit, ...] = ()

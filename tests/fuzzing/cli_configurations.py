@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 
 from fuzzing.oracle import promise
-from lockwarden.core.cli_config.configuration_diagnostics import ConfigurationDiagnostics
-from lockwarden.core.cli_config.docker_files import DockerFileError, parse_docker_file
-from lockwarden.core.cli_config.file_settings import read_settings
+from lockwarden.core.cli_config.credentials.docker_files import DockerFileError, parse_docker_file
 from lockwarden.core.cli_config.merging import merge
-from lockwarden.core.cli_config.reading import ConfigurationDocument, parse
+from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.cli_config.parser.file_settings import read_settings
+from lockwarden.core.cli_config.parser.reading import ConfigurationDocument, parse
 from lockwarden.core.hcl.syntax import SyntaxProblem
 
 CANARY = "c4n4ry-t0k3n"

@@ -20,11 +20,11 @@ from builders.reviews import entry_text
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from lockwarden.core.engine.standards import StandardsFinder
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.workspace.context_finder import StandardsFinder
 
 LOCK, POLICY, APPROVALS = ".terraform.lock.hcl", ".lockwarden.hcl", ".lockwarden/approvals.hcl"
 OWN: Final = (h1("linux_amd64"), zh("linux_amd64"))

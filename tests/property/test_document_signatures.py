@@ -12,11 +12,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.document_signatures.allowed_signers import matches, read_allowed_signers
-from lockwarden.core.document_signatures.faults import MalformedError, UnsupportedError
-from lockwarden.core.document_signatures.ssh_signature import read_ssh_blob
+from lockwarden.core.approvals.signed_approvals import judge_signature
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.signed_approvals import judge_signature
+from lockwarden.core.signing.ssh.allowed_signers import matches, read_allowed_signers
+from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
+from lockwarden.core.signing.ssh.ssh_signature import read_ssh_blob
 
 TEXT = """document {
   serial = 7

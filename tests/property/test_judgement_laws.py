@@ -13,8 +13,8 @@ from lockwarden.core.evidence.dispositions import NOTHING, HashDisposition, fold
 from lockwarden.core.evidence.observations import ComputedLocally, ListShape
 from lockwarden.core.evidence.selection import recorded
 from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.verdicts import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import H1, Hash
 

@@ -11,13 +11,13 @@ from builders.thorough import with_fewer_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.core.reports.explain import explain
-from lockwarden.core.reports.json_report import json_report
+from lockwarden.core.reports.json.report import json_report
 from lockwarden.core.reports.junit import junit_report
-from lockwarden.core.reports.markdown import markdown_report
-from lockwarden.core.reports.result import RunResult
+from lockwarden.core.reports.markdown.report import markdown_report
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.sarif import sarif_report
-from lockwarden.core.reports.text_report import shown, text_report
+from lockwarden.core.reports.text.explain import explain
+from lockwarden.core.reports.text.report import shown, text_report
 from lockwarden.core.values.printable import printed
 
 COMMANDS = (

@@ -20,13 +20,13 @@ from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.record import with_approval
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.hcl.grammar import read_hcl
+from lockwarden.core.hcl.parser import read_hcl
 from lockwarden.core.hcl.syntax import HclList, Literal
 from lockwarden.core.hcl.writing import block_text, quoted
 from lockwarden.core.policy.edit import with_mirror, with_signing_key
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.policy_proposal import proposal
+from lockwarden.core.review.signers.policy_proposal import proposal
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, OwnFileError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint

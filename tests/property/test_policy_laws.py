@@ -27,12 +27,12 @@ from lockwarden.core.evidence.selection import recorded
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy, TrustedKey, TrustedMirror
-from lockwarden.core.review.evidence import Evidence
+from lockwarden.core.review.context import Standards
+from lockwarden.core.review.context import evidence_under as under_policy
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import Standards
-from lockwarden.core.review.standards import evidence_under as under_policy
-from lockwarden.core.review.verdicts import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -16,11 +16,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from lockwarden.core.conflicts.merge import choices_from
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
 from lockwarden.core.lockfile.conflict_sides import conflicted
-from lockwarden.core.review.resolving import choices_from
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import LockFileInvalidError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version

@@ -26,16 +26,16 @@ from hypothesis import assume, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from lockwarden.core.cache.package_metadata import KnownPackage
 from lockwarden.core.evidence.selection import recorded
 from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
-from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.verdicts import Verdict, judge_locked, judge_unlocked
-from lockwarden.core.sources.package_work import PackageEvidence
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict, judge_locked, judge_unlocked
+from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.registry_documents import ExtraHashes, PackageClaim, UnsignedPackages
-from lockwarden.core.sources.registry.answer import PlatformAnswer
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.signed_sums import SignedSums
-from lockwarden.core.store.known_facts import KnownPackage
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NoAnswerError, NotThereError, SourceError, Stage

@@ -5,13 +5,13 @@ from __future__ import annotations
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from lockwarden.core.configuration.native import read_native
-from lockwarden.core.configuration.syntax import UnreadableProblem
-from lockwarden.core.modules.calls import CallsFile, calls_of
-from lockwarden.core.modules.installed import read_installed
-from lockwarden.core.modules.pinning import Pinning, classify
-from lockwarden.core.modules.resolution import GitRepository, archive_url, git_repository, pinned_git, revision_in
-from lockwarden.core.modules.sources import Getter, RemoteSource, parse_module_source
+from lockwarden.core.modules.model.calls import CallsFile, calls_of
+from lockwarden.core.modules.model.installed import read_installed
+from lockwarden.core.modules.model.pinning import Pinning, classify
+from lockwarden.core.modules.model.resolution import GitRepository, archive_url, git_repository, pinned_git, revision_in
+from lockwarden.core.modules.model.sources import Getter, RemoteSource, parse_module_source
+from lockwarden.core.tfconfig.native_parser import read_native
+from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.source_redaction import redacted_source

@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from lockwarden.core.engine.registries import audited_packages, held_pipelines
+from lockwarden.core.backfill.cluster import audit_tasks as audited_packages
+from lockwarden.core.backfill.cluster import worker_pipelines as held_pipelines
 
 _QUIET = {
     "distributed.scheduler.http.routes": [],

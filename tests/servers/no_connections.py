@@ -10,8 +10,8 @@ from dataclasses import dataclass
 import httpx
 import pytest
 
-from lockwarden.core.http.connections import open_client
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.connections import open_client
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.demo.world import Response
 from servers.https import Broken, HttpsServer
 from servers.journal import Request

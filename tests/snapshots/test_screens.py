@@ -18,8 +18,8 @@ from textual.color import Color
 from textual.filter import LineFilter
 from textual.pilot import Pilot
 
-from lockwarden.core.cli_config.settings import Direct, NetworkMirror
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.cli_config.parser.settings import Direct, NetworkMirror
 from lockwarden.core.evidence.events import BytesArrived, RequestSent
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.values.errors import Stage
@@ -29,7 +29,7 @@ from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.terminals import Signs
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import Appearance
-from lockwarden.tui.widgets.pulse_line import PulseLine
+from lockwarden.tui.widgets.activity_line import PulseLine
 
 RANDOM = (ProviderPattern.parse("registry.example.test/acme/random"),)
 CONFIGURED = (

@@ -14,7 +14,7 @@ from fakes.running import app_of
 from fakes.signed_indexes import keeping, signed_index
 from textual.pilot import Pilot
 
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.tui.app import LockwardenApp
 
 Compare = Callable[..., bool]

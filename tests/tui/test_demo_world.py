@@ -9,10 +9,10 @@ import pytest
 from builders.reading import read
 from fakes.driving import Driver, drive
 
-from lockwarden.cli.demo import demo_runtime, options_for
-from lockwarden.cli.on_screen import ReviewOnScreen, app_for
-from lockwarden.core.review.verdicts import Verdict
-from lockwarden.demo.building import DemoWorld
+from lockwarden.cli.interactive.demo import demo_runtime, options_for
+from lockwarden.cli.interactive.launch import ReviewOnScreen, app_for
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.demo.builder import DemoWorld
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.progress import Phase
 

@@ -7,7 +7,7 @@ from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 
 from lockwarden.core.values.terminals import Signs
-from lockwarden.tui.signs import in_cells
+from lockwarden.tui.ascii_glyphs import in_cells
 from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.theme import fitting_theme
 

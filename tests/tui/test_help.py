@@ -12,13 +12,13 @@ from fakes.lock_files import every_verdict
 from textual.screen import Screen
 from textual.widgets import Input
 
-from lockwarden.core.reports.meanings import meaning_of
+from lockwarden.core.reports.catalog.lookup import meaning_of
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.tui import screens as tui_screens
 from lockwarden.tui.render import glossary
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.base_screen import SpeakingScreen
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.screens.review import ReviewScreen
-from lockwarden.tui.screens.speaking import SpeakingScreen
 
 SCREENS: Final = (
     ((), "Moving"),

@@ -12,16 +12,16 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.verdicts import Verdict
-from lockwarden.tui.screens.detail import DetailScreen
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.tui.review.detail_screen import DetailScreen
+from lockwarden.tui.review.hash_table import HashTable
+from lockwarden.tui.review.provider_list import ProviderList
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.screens.review import ReviewScreen
-from lockwarden.tui.screens.sources import SourcesScreen
+from lockwarden.tui.sources.screen import SourcesScreen
 from lockwarden.tui.state.review_state import Pane
-from lockwarden.tui.widgets.hash_table import HashTable
 from lockwarden.tui.widgets.notice import Notice
-from lockwarden.tui.widgets.provider_list import ProviderList
 
 SUSPECT = HashKey.of(EDGE.address, PLANTED)
 

@@ -19,16 +19,16 @@ from textual import events
 from textual.widgets import Input
 
 from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import LockwardenError, ToolError
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.render.links import links_of
-from lockwarden.tui.screens import typing_ahead
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.export import ExportScreen
 from lockwarden.tui.screens.links import LinksScreen
-from lockwarden.tui.screens.review import ReviewScreen
-from lockwarden.tui.widgets.key_line import KeyLine
+from lockwarden.tui.sources import type_ahead as typing_ahead
+from lockwarden.tui.widgets.footer import KeyLine
 
 SUSPECT = HashKey.of(EDGE.address, PLANTED)
 

@@ -10,11 +10,11 @@ from fakes.many_files import EDGE_ENTRY, NULL_ENTRY, files_app, of
 from fakes.pull_request import change_app
 from textual.widgets import Input
 
-from lockwarden.tui.screens.coverage import CoverageScreen
+from lockwarden.tui.keys.screen import SigningKeysScreen
+from lockwarden.tui.review.coverage_screen import CoverageScreen
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.palette import HelpfulPalette
-from lockwarden.tui.screens.review import ReviewScreen
-from lockwarden.tui.screens.signing_keys import SigningKeysScreen
 from lockwarden.tui.state.review_state import Pane
 
 

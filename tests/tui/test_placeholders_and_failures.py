@@ -9,8 +9,8 @@ from fakes.running import Disk, PreparedAudit
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError, SaveError, ToolError
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
-from lockwarden.tui.screens.review import ReviewScreen
 from lockwarden.tui.state.progress import Phase
 
 SUSPECT = HashKey.of(EDGE.address, PLANTED)

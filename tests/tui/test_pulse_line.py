@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import AuditEvent, BytesArrived, RequestSent, RetryScheduled
 from lockwarden.core.values.errors import Stage
-from lockwarden.tui.widgets.pulse_line import PulseLine
+from lockwarden.tui.widgets.activity_line import PulseLine
 
 SILENT = RequestSent(number=1, host="mirror.example.test", stage=Stage.VERSIONS)
 PACKAGE = RequestSent(number=2, host="registry.example.test", stage=Stage.PACKAGE)

@@ -10,9 +10,9 @@ import pytest
 from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 
-from lockwarden.cli.read_only import ReadOnlyError, read_only
-from lockwarden.cli.serve import listening, review_command
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.cli.interactive.read_only import ReadOnlyError, read_only
+from lockwarden.cli.interactive.serve import listening, review_command
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.values.errors import InputError
 from lockwarden.tui.app import LockwardenApp

@@ -14,9 +14,9 @@ from fakes.pull_request import ANVIL, BUILDS, GAUGE, KILN, POLICY, base, changed
 from fakes.running import AUTO, LINUX, SOURCES, PreparedAudit, no_list, parse_source
 from msgspec.structs import replace
 
-from lockwarden.core.engine.lock_file_saving import save
-from lockwarden.core.engine.standards import StandardsFinder
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.workspace.context_finder import StandardsFinder
+from lockwarden.core.workspace.files.lock_file_saving import save
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.state.ports import ReviewSetup

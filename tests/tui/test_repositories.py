@@ -11,16 +11,16 @@ from fakes.lock_files import NULL, TIME, every_verdict
 from fakes.oci_mirrors import OCI
 from fakes.running import SOURCES
 
-from lockwarden.core.cli_config.settings import OciMirror
-from lockwarden.core.cli_config.templates import parse_template
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.cli_config.parser.settings import OciMirror
+from lockwarden.core.cli_config.parser.templates import parse_template
 from lockwarden.core.values.errors import BadAnswerError, LockwardenError, NoAnswerError, NotThereError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
-from lockwarden.tui.screens.review import ReviewScreen
 
 MIRROR = SourceSpec(kind=OCI.kind, location=OCI.location)
 OTHER = SourceSpec(kind=OCI.kind, location="oci://other.example.test/{namespace}/{type}")

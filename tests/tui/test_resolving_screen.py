@@ -8,13 +8,13 @@ from fakes.conflicts import CONFLICT, PLAIN, ConflictsInMemory, conflict_app
 from fakes.driving import Driver, drive
 from fakes.running import Disk
 
-from lockwarden.cli.read_only import read_only
+from lockwarden.cli.interactive.read_only import read_only
 from lockwarden.core.values.errors import LockFileChangedError
+from lockwarden.tui.conflicts.screen import ResolvingScreen
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
-from lockwarden.tui.screens.resolving import ResolvingScreen
-from lockwarden.tui.screens.review import ReviewScreen
 
 
 def test_it_opens_with_both_sides_and_writes_what_is_confirmed_after_a_look() -> None:

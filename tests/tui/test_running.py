@@ -7,10 +7,10 @@ from fakes.driving import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, RANDOM, TIME, every_verdict, many
 from fakes.running import LINUX, SOURCES, Disk, PreparedAudit
 
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.platforms import Platform
-from lockwarden.tui.screens.sources import SourcesScreen
+from lockwarden.tui.sources.screen import SourcesScreen
 from lockwarden.tui.state.progress import Phase
 
 

@@ -10,10 +10,10 @@ from fakes.driving import Driver, app_of, drive
 from fakes.hostile import hostile
 
 from lockwarden.tui import app
-from lockwarden.tui.screens.detail import DetailScreen
+from lockwarden.tui.review.detail_screen import DetailScreen
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.diff import DiffScreen
-from lockwarden.tui.screens.review import ReviewScreen
-from lockwarden.tui.screens.sources import SourcesScreen
+from lockwarden.tui.sources.screen import SourcesScreen
 
 SIZES = [(60, 20), *(pytest.param(each, marks=pytest.mark.thorough) for each in ((120, 40), (80, 24)))]
 OPENINGS = [(), ("h",), ("l",), ("enter",), ("h", "shift+tab", "enter"), ("s",), ("j", "j", "space", "w")]

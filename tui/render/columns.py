@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 
 PADDING: Final = 2
 """Cells around the content of each column."""

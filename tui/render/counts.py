@@ -10,9 +10,9 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.meanings import meaning_of
+from lockwarden.core.reports.catalog.lookup import meaning_of
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.provider_lines import ALARMS, CHANGE_CODES

@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.review.answers import Answer
+from lockwarden.core.review.status import Answer
 from lockwarden.tui.render.counts import counts_of
 from lockwarden.tui.render.styles import Look
 from lockwarden.tui.render.text import cells

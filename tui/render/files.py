@@ -11,9 +11,9 @@ from textual.content import Content
 from textual.style import Style
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.drift_lines import DRIFT_WORDS, both_head, both_lines
-from lockwarden.core.review.answers import Answer
+from lockwarden.core.reports.text.drift import DRIFT_WORDS, both_head, both_lines
 from lockwarden.core.review.drift import Drift, DriftForm
+from lockwarden.core.review.status import Answer
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.render.counts import counts_of

@@ -13,15 +13,15 @@ from typing import Final, TypeVar
 from lockwarden.core.coverage.outcomes import Installability
 from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
-from lockwarden.core.modules.installed import InstalledState
-from lockwarden.core.modules.pinning import Pinning
-from lockwarden.core.reports.meanings import SUBJECTS
-from lockwarden.core.review.answers import Answer
+from lockwarden.core.modules.model.installed import InstalledState
+from lockwarden.core.modules.model.pinning import Pinning
+from lockwarden.core.reports.catalog.lookup import SUBJECTS
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
+from lockwarden.core.review.status import Answer
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
-from lockwarden.tui.render.advice import with_keys
+from lockwarden.tui.render.hints import with_keys
 from lockwarden.tui.render.styles import DASH, REMOVED
 from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 

@@ -11,7 +11,7 @@ from lockwarden.core.evidence.observations import ComputedLocally, OtherSignatur
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.web_links import web_link
 from lockwarden.tui.render.text import plain
 

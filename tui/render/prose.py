@@ -8,7 +8,7 @@ from typing import Final
 
 from textual.content import Content, Span
 
-from lockwarden.tui.render.advice import on_screen
+from lockwarden.tui.render.hints import on_screen
 from lockwarden.tui.render.styles import STYLES, Hue, Look, glyph
 from lockwarden.tui.render.text import plain, shorten
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.reports.meanings import meaning_of
-from lockwarden.core.review.change_kinds import ChangeKind
-from lockwarden.core.review.changes import BaseSide
+from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.styles import SEVERITIES, VERDICTS, WAITING, Look

@@ -9,16 +9,16 @@ from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.configuration_lines import configuration_line
-from lockwarden.core.reports.result import UsedConfiguration
-from lockwarden.core.reports.standards_lines import standards_line
-from lockwarden.core.review.chains import chains_to, steps_of
+from lockwarden.core.reports.model.configuration_lines import configuration_line
+from lockwarden.core.reports.model.policy_lines import standards_line
+from lockwarden.core.reports.model.result import UsedConfiguration
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.sentences import Tone, fingerprint_groups
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
-from lockwarden.core.review.trusted_keys import key_trust, trust_in_words
+from lockwarden.core.review.signers.oci_chains import chains_to, steps_of
+from lockwarden.core.review.signers.trusted_keys import key_trust, trust_in_words
+from lockwarden.core.review.verdicts.reasons import Tone, fingerprint_groups
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.severity import Severity

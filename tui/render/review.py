@@ -9,7 +9,7 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.tui.render import styles
-from lockwarden.tui.render.advice import on_screen, with_keys
+from lockwarden.tui.render.hints import on_screen, with_keys
 from lockwarden.tui.render.prose import advice, hanging, sentence
 from lockwarden.tui.render.reasons import above_all
 from lockwarden.tui.render.styles import WAITING, Hue, Look

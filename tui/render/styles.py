@@ -14,13 +14,13 @@ from msgspec import Struct
 from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
-from lockwarden.core.reports.meanings import meaning_of
-from lockwarden.core.review.answers import Answer
+from lockwarden.core.reports.catalog.lookup import meaning_of
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.sentences import Tone
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.status import Answer
+from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyState
 

@@ -7,10 +7,10 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.review.write_warnings import Consequence, WriteWarning
+from lockwarden.core.review.editing.write_warnings import Consequence, WriteWarning
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.severity import Severity
-from lockwarden.tui.render.advice import with_keys
+from lockwarden.tui.render.hints import with_keys
 from lockwarden.tui.render.prose import advice, sentence
 from lockwarden.tui.render.reasons import provider_name
 from lockwarden.tui.render.styles import SEVERITIES

@@ -6,9 +6,9 @@ from collections.abc import Callable
 from datetime import datetime, timedelta
 from typing import Final
 
-from lockwarden.tui.render.advice import with_keys
+from lockwarden.tui.render.hints import with_keys
+from lockwarden.tui.screens.base_screen import SpeakingScreen
 from lockwarden.tui.screens.choice import Alternative, ChoiceScreen
-from lockwarden.tui.screens.speaking import SpeakingScreen
 
 ASKED_AFTER: Final = timedelta(seconds=5)
 _CANCEL: Final = "y"

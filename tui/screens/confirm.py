@@ -13,7 +13,7 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widgets import Button
 
-from lockwarden.tui.render.advice import on_screen
+from lockwarden.tui.render.hints import on_screen
 from lockwarden.tui.render.prose import advice, hanging
 from lockwarden.tui.render.text import lines, plain
 from lockwarden.tui.screens.bindings import help_key

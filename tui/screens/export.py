@@ -12,7 +12,7 @@ from textual.containers import Horizontal, Vertical
 from textual.screen import ModalScreen
 from textual.widgets import Button, Input, Label, Static
 
-from lockwarden.core.reports.exported import ENDINGS
+from lockwarden.core.reports.export import ENDINGS
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.text import plain
 from lockwarden.tui.screens.bindings import help_key

@@ -13,13 +13,13 @@ from textual.content import Content
 from textual.screen import Screen
 from textual.widgets import Button
 
-from lockwarden.core.reports.differences import DiffLine, Sign
+from lockwarden.core.reports.model.diffs import DiffLine, Sign
 from lockwarden.core.values.amounts import counted
-from lockwarden.tui.render.advice import on_screen
+from lockwarden.tui.render.hints import on_screen
 from lockwarden.tui.render.prose import QUIET, hanging
 from lockwarden.tui.render.text import lines, plain
 from lockwarden.tui.screens.bindings import help_key
-from lockwarden.tui.widgets.key_line import KeyLine
+from lockwarden.tui.widgets.footer import KeyLine
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _STYLES: Final = {

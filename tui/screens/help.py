@@ -18,11 +18,12 @@ from textual.content import Content
 from textual.screen import ModalScreen, Screen
 from textual.widgets import Input
 
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.render.files import DRIFT
 from lockwarden.tui.render.glossary import sections
 from lockwarden.tui.render.prose import hanging, heading
 from lockwarden.tui.render.styles import APPROVED, UNWRITTEN, VERDICTS
+from lockwarden.tui.screens.base_screen import fit_at_once
 from lockwarden.tui.screens.bindings import (
     FILES,
     FILES_BINDINGS,
@@ -38,7 +39,6 @@ from lockwarden.tui.screens.bindings import (
     SOURCES_BINDINGS,
 )
 from lockwarden.tui.screens.review_app import app_of
-from lockwarden.tui.screens.speaking import fit_at_once
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.prose_view import ProseView
 

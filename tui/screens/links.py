@@ -17,8 +17,8 @@ from lockwarden.core.review.review import Review
 from lockwarden.tui.render.links import links_of
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.text import plain, shorten_middle
+from lockwarden.tui.screens.base_screen import SpeakingScreen
 from lockwarden.tui.screens.bindings import help_key
-from lockwarden.tui.screens.speaking import SpeakingScreen
 from lockwarden.tui.state.review_state import Pane, ReviewState, selected_provider, selected_row
 from lockwarden.tui.widgets.picker import VimList
 

@@ -9,17 +9,17 @@ from typing import Any, Protocol, cast
 
 from textual.screen import Screen
 
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.conflicts.merge import ResolvedProvider
 from lockwarden.core.evidence.pulse import Pulse
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.modules.listing import ListedCall
+from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.review.decisions import Decisions
-from lockwarden.core.review.key_use import KeyUse
+from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.resolving import ResolvedProvider
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.writing import LastWrite
+from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.state.file_changes import Changed
 from lockwarden.tui.state.files import Files

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from lockwarden.core.review.decisions import choices
-from lockwarden.core.review.recording import recordable
+from lockwarden.core.review.editing.recording import recordable
+from lockwarden.core.review.editing.stale_rows import row_of
+from lockwarden.core.review.editing.writing import Undo
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.seen import row_of
-from lockwarden.core.review.verdicts import Verdict
-from lockwarden.core.review.writing import Undo
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.state.review_state import (
     Pane,
     ReviewState,

@@ -9,9 +9,9 @@ from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.review.editing.write_warnings import WriteWarning, write_warnings
+from lockwarden.core.review.editing.writing import to_think_of
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.write_warnings import WriteWarning, write_warnings
-from lockwarden.core.review.writing import to_think_of
 from lockwarden.tui.state.files import Files
 
 

@@ -13,27 +13,27 @@ from unicodedata import normalize
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.review.changes.other_versions import locked_in_run
+from lockwarden.core.review.context import NOWHERE, Elsewhere, Standards
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.drift import BothRegistries, Drift
+from lockwarden.core.review.editing.propagation import followed, step_of
+from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.exit_codes import ExitCode, worst
-from lockwarden.core.review.following_decisions import followed, step_of
-from lockwarden.core.review.locked_elsewhere import locked_in_run
-from lockwarden.core.review.of_other_providers import with_other_providers
+from lockwarden.core.review.misplaced_hashes import with_other_providers
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import NOWHERE, Elsewhere, Standards
-from lockwarden.core.review.writing import LastWrite
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.state import session as steps
-from lockwarden.tui.state.each_release_once import judged_by, with_audit
 from lockwarden.tui.state.placeholders import Placeholder
 from lockwarden.tui.state.ports import AuditGroup
 from lockwarden.tui.state.progress import WAITING, Phase, Progress, fold_events, release_of
 from lockwarden.tui.state.session import Session, status_of
+from lockwarden.tui.state.shared_audits import judged_by, with_audit
 
 DRIFTING: Final = "drifts"
 """The count of files that lock some provider in another way than is usual."""

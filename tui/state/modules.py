@@ -9,15 +9,15 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.modules.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.review.module_accepting import accepted_in_bulk
-from lockwarden.core.review.module_findings import findings_of
-from lockwarden.core.review.module_pinning import why_not_pinned
+from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.modules.rules.acceptance import accepted_in_bulk
+from lockwarden.core.modules.rules.findings import findings_of
+from lockwarden.core.modules.rules.pin_plan import why_not_pinned
 from lockwarden.core.values.errors import LockwardenError, OwnFileError
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 
 if TYPE_CHECKING:
-    from lockwarden.core.engine.module_files import FoundModules
+    from lockwarden.core.module_audit.files import FoundModules
 
 _KEYS = (("⟨ask modules⟩", "read them again"), ("⟨modules back⟩", "go back"))
 

@@ -8,9 +8,9 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.conflicts.merge import Choices, ResolvedProvider
+from lockwarden.core.conflicts.resolution import ResolvedFile
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
-from lockwarden.core.review.resolution import ResolvedFile
-from lockwarden.core.review.resolving import Choices, ResolvedProvider
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockFileInvalidError, LockwardenError
 from lockwarden.core.values.versions import Version

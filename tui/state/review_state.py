@@ -13,10 +13,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import HashKey
+from lockwarden.core.review.editing.stale_rows import keys_of, row_of
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.seen import keys_of, row_of
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.tui.state.filters import NO_FILTER, Filter, matches_provider, matches_row
 

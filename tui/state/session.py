@@ -6,17 +6,14 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.source_spelling import SourceSpec
-from lockwarden.core.engine.wanted_platforms import policy_choice, wanted_platforms
+from lockwarden.core.audit.requested_platforms import policy_choice, wanted_platforms
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.answers import Answer
+from lockwarden.core.review.context import NO_STANDARDS, Standards
 from lockwarden.core.review.decisions import Decisions
-from lockwarden.core.review.exit_codes import ExitCode, code_for
-from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import NO_STANDARDS, Standards
-from lockwarden.core.review.writing import (
+from lockwarden.core.review.editing.writing import (
     LastWrite,
     Undo,
     after_going_back,
@@ -24,6 +21,9 @@ from lockwarden.core.review.writing import (
     unwritten,
     what_undo_takes_back,
 )
+from lockwarden.core.review.exit_codes import ExitCode, code_for
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.status import Answer
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.platforms import Platform

@@ -9,8 +9,8 @@ from typing import Self, assert_never
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.source_spelling import SourceSpec
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.platforms import POPULARITY, Platform, by_popularity
 

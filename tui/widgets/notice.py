@@ -10,9 +10,9 @@ from typing import Final
 from textual.content import Content
 from textual.widgets import Static
 
-from lockwarden.tui.render.advice import on_screen
+from lockwarden.tui.render.hints import on_screen
 from lockwarden.tui.render.text import plain
-from lockwarden.tui.widgets.key_line import KeyLine
+from lockwarden.tui.widgets.footer import KeyLine
 
 NOTHING: Final = Content("")
 

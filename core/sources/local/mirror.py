@@ -9,17 +9,17 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
+from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceKind, SourceRef
-from lockwarden.core.sources.local.folder import LocalFolder
+from lockwarden.core.sources.interface import OpenRelease
+from lockwarden.core.sources.local.directory import LocalFolder
 from lockwarden.core.sources.local.layout import LocalPackage
 from lockwarden.core.sources.local.reading import FolderReading, OnDisk
 from lockwarden.core.sources.local.release import ExaminedFolder, examine_folder
 from lockwarden.core.sources.package_content import archive_observations, stored_problems, stored_refusal, unhashable
-from lockwarden.core.sources.port import OpenRelease
-from lockwarden.core.store.known_facts import KnownPackage
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import NoAnswerError, SourceError
 from lockwarden.core.values.platforms import Platform

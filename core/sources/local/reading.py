@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Protocol
 
+from lockwarden.core.cache.package_metadata import KnownPackage
+from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.cache.unpacked_packages import FolderFacts, inspect_folder
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, find_provider
-from lockwarden.core.store.known_facts import KnownPackage
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.unpacked_folders import FolderFacts, inspect_folder
 from lockwarden.core.system.blocking import stoppable
 from lockwarden.core.values.addresses import ProviderAddress
 

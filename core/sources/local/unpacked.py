@@ -12,10 +12,10 @@ from pathlib import Path
 
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
-from lockwarden.core.sources.local.folder import LocalFolder
+from lockwarden.core.sources.interface import OpenRelease
+from lockwarden.core.sources.local.directory import LocalFolder
 from lockwarden.core.sources.local.reading import FolderReading, OnDisk
 from lockwarden.core.sources.local.release import examine_folder
-from lockwarden.core.sources.port import OpenRelease
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version

@@ -11,8 +11,7 @@ from lockwarden.core.http.busy_servers import phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.redirect_policy import MOST_OF_A_NETWORK_MIRROR
-from lockwarden.core.http.server_words import quoted
-from lockwarden.core.sources.once import Once
+from lockwarden.core.http.server_messages import quoted
 from lockwarden.core.sources.protocols.discovery import PROVIDERS
 from lockwarden.core.sources.protocols.mirror_documents import (
     MirrorArchive,
@@ -22,7 +21,8 @@ from lockwarden.core.sources.protocols.mirror_documents import (
 )
 from lockwarden.core.sources.protocols.mirror_urls import document_url
 from lockwarden.core.sources.protocols.probing import Probes, RegistryTrace
-from lockwarden.core.system.allowance import current_allowance
+from lockwarden.core.sources.single_flight import Once
+from lockwarden.core.system.budget import current_allowance
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError, looks_like_html

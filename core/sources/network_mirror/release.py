@@ -12,12 +12,13 @@ from functools import cached_property, partial
 
 from msgspec import Struct
 
+from lockwarden.core.cache.package_metadata import KnownPackage
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation, ReportedByTrustedMirror
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer, SourceRef
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReports
-from lockwarden.core.sources.network_mirror.judgement import (
+from lockwarden.core.sources.network_mirror.hash_checks import (
     GivenOut,
     Promise,
     list_problems,
@@ -26,7 +27,6 @@ from lockwarden.core.sources.network_mirror.judgement import (
 )
 from lockwarden.core.sources.package_content import archive_observations, stored_problems, stored_refusal, unhashable
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive
-from lockwarden.core.store.known_facts import KnownPackage
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES, Hash

@@ -9,19 +9,19 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import LookupStarted, Report
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef, Unlisted
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.sources.absent_release import AbsentRelease
+from lockwarden.core.sources.interface import OpenRelease
+from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.network_mirror.documents import MirrorDocuments
 from lockwarden.core.sources.network_mirror.release import Fetched, MirrorRelease
-from lockwarden.core.sources.package_work import PackageWork, package_evidence
-from lockwarden.core.sources.port import OpenRelease
+from lockwarden.core.sources.package_task import PackageWork, package_evidence
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive, MirrorIndex
 from lockwarden.core.sources.protocols.mirror_urls import archive_url
 from lockwarden.core.sources.protocols.probing import Probes
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import OWN_REFUSALS, NotThereError, SourceError, Stage

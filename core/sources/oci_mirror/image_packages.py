@@ -25,9 +25,9 @@ from lockwarden.core.oci.layers import MAX_LAYERS, Layer, inspect_layers
 from lockwarden.core.oci.manifests import Manifest, Manifests
 from lockwarden.core.oci.media_types import CONFIGS, DOCKER_LIST, GZIP_LAYERS, IMAGES, INDEXES, TAR_LAYERS
 from lockwarden.core.oci.trees import TreeFacts
-from lockwarden.core.sources.oci_mirror.offers import ambiguity
+from lockwarden.core.sources.oci_mirror.platform_selection import ambiguity
 from lockwarden.core.sources.oci_mirror.release import TERRAFORM_REFUSAL, BytesProgress, ExaminedManifest
-from lockwarden.core.sources.oci_mirror.wrong_kinds import (
+from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
     PACKAGE_LABEL,
     unlabelled,
     wrong_image,

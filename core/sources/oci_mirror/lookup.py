@@ -9,9 +9,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import OciChain, Problem, SourceAnswer, SourceRef
-from lockwarden.core.oci.access import Access
+from lockwarden.core.oci.authentication import Access
 from lockwarden.core.oci.blobs import Blobs
 from lockwarden.core.oci.documents import IndexDocument, read_index
 from lockwarden.core.oci.manifests import Manifest, Manifests, ResolvedTag
@@ -19,12 +20,13 @@ from lockwarden.core.oci.media_types import DOCKER_LIST, IMAGES, OCI_INDEX, PROV
 from lockwarden.core.oci.referrers import Referrers
 from lockwarden.core.oci.registry import Registries
 from lockwarden.core.oci.tags import TagList
-from lockwarden.core.sources.absent_release import AbsentRelease
+from lockwarden.core.sources.interface import OpenRelease
+from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.oci_mirror.image_packages import ImagePackages, ImageReader, images_of, likeliest
-from lockwarden.core.sources.oci_mirror.offers import offers_of
+from lockwarden.core.sources.oci_mirror.platform_selection import offers_of
 from lockwarden.core.sources.oci_mirror.release import MirrorPackages, OciRelease
 from lockwarden.core.sources.oci_mirror.signatures import NONE_BESIDE, signatures_beside
-from lockwarden.core.sources.oci_mirror.wrong_kinds import (
+from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
     unlabelled,
     wrong_entries,
     wrong_image,
@@ -33,8 +35,6 @@ from lockwarden.core.sources.oci_mirror.wrong_kinds import (
     wrong_media_type,
 )
 from lockwarden.core.sources.oci_mirror.zip_packages import ZipPackages
-from lockwarden.core.sources.port import OpenRelease
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage

@@ -15,8 +15,8 @@ from lockwarden.core.evidence.observations import Observation, OtherSignature
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.oci.documents import Descriptor
 from lockwarden.core.oci.referrers import LayerBeside, Referrers
-from lockwarden.core.oci_signatures.parsing import MAX_BUNDLE, SIMPLE_SIGNING, from_bundle, from_layer, is_bundle
-from lockwarden.core.oci_signatures.statements import MAX_PAYLOAD
+from lockwarden.core.signing.cosign.parsing import MAX_BUNDLE, SIMPLE_SIGNING, from_bundle, from_layer, is_bundle
+from lockwarden.core.signing.cosign.statements import MAX_PAYLOAD
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.platforms import Platform

@@ -8,15 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import LookupStarted, Report
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.oci.registry import Registries
 from lockwarden.core.oci.tags import TagList, list_tags
-from lockwarden.core.sources.absent_release import AbsentRelease
+from lockwarden.core.sources.interface import OpenRelease
+from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.oci_mirror.lookup import Lookup
-from lockwarden.core.sources.once import Once
-from lockwarden.core.sources.port import OpenRelease
-from lockwarden.core.store.packages import PackageStore
+from lockwarden.core.sources.single_flight import Once
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage

@@ -17,7 +17,7 @@ from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Probl
 from lockwarden.core.oci.blobs import Blob, Blobs
 from lockwarden.core.oci.documents import Descriptor, read_image
 from lockwarden.core.oci.manifests import Manifest, Manifests
-from lockwarden.core.sources.oci_mirror.offers import IndexOffers, LayerChoice, ambiguity, layer_of
+from lockwarden.core.sources.oci_mirror.platform_selection import IndexOffers, LayerChoice, ambiguity, layer_of
 from lockwarden.core.sources.oci_mirror.release import TERRAFORM_REFUSAL, BytesProgress, Claim, ExaminedManifest
 from lockwarden.core.sources.package_content import archive_observations, stored_problems, stored_refusal, unhashable
 from lockwarden.core.values.clients import Client, ClientSettings

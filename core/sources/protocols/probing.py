@@ -14,9 +14,9 @@ import httpx
 from msgspec import Struct
 
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.sources.once import Once
 from lockwarden.core.sources.protocols.discovery import PROVIDERS, WELL_KNOWN
 from lockwarden.core.sources.protocols.registry_documents import read_services, read_versions
+from lockwarden.core.sources.single_flight import Once
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim
-from lockwarden.core.sources.registry.answer import PlatformAnswer
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import BadLine
 from lockwarden.core.values.clients import Client, ClientSettings

@@ -13,13 +13,13 @@ from urllib.parse import quote
 
 from msgspec import Struct
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.http.access_hints import if_hidden, if_refused
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.server_words import beyond_not_found, quoted
-from lockwarden.core.sources.once import Once
-from lockwarden.core.sources.package_work import PackageEvidence, PackageWork, package_evidence
+from lockwarden.core.http.server_messages import beyond_not_found, quoted
+from lockwarden.core.sources.package_task import PackageEvidence, PackageWork, package_evidence
 from lockwarden.core.sources.protocols.discovery import (
     configured_service,
     discovery_url,
@@ -33,9 +33,9 @@ from lockwarden.core.sources.protocols.registry_documents import (
     read_services,
     read_versions,
 )
-from lockwarden.core.sources.registry.answer import PlatformAnswer
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.system.allowance import current_allowance
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.single_flight import Once
+from lockwarden.core.system.budget import current_allowance
 from lockwarden.core.values.addresses import Hostname, ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, Client
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage

@@ -11,13 +11,13 @@ import hashlib
 from typing import Final
 
 from lockwarden.core.evidence.observations import Document
-from lockwarden.core.sources.once import Once
-from lockwarden.core.sources.port import SignatureVerifierPort
-from lockwarden.core.sources.registry.answer import PlatformAnswer
+from lockwarden.core.sources.interface import SignatureVerifierPort
 from lockwarden.core.sources.registry.client import RegistryClient
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import MAX_BYTES, read_sums
-from lockwarden.core.system.allowance import current_allowance
+from lockwarden.core.sources.single_flight import Once
+from lockwarden.core.system.budget import current_allowance
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage, ToolError

@@ -22,12 +22,12 @@ from lockwarden.core.evidence.source_answers import (
     SourceAnswer,
     SourceRef,
 )
-from lockwarden.core.sources.package_work import PackageEvidence
+from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.registry_documents import MAX_PLATFORMS
-from lockwarden.core.sources.registry.answer import PlatformAnswer
 from lockwarden.core.sources.registry.checks import answer_refusal
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.packages import ReceivedPackage, answer_problems
-from lockwarden.core.sources.registry.reports import RegistryReports
+from lockwarden.core.sources.registry.reported_hashes import RegistryReports
 from lockwarden.core.sources.registry.signature_problems import signature_problems
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import (

@@ -21,8 +21,8 @@ from lockwarden.core.sources.package_content import (
     archive_problems,
     archive_refusal,
 )
-from lockwarden.core.sources.registry.answer import PlatformAnswer
 from lockwarden.core.sources.registry.checks import client_refusal
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -14,13 +14,13 @@ from typing import Final
 from lockwarden.core.evidence.events import Report
 from lockwarden.core.evidence.source_answers import SourceAnswer
 from lockwarden.core.sources.checked_packages import PackageReports
-from lockwarden.core.sources.once import Once
-from lockwarden.core.sources.package_work import PackageEvidence
-from lockwarden.core.sources.registry.answer import PlatformAnswer
+from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.registry.client import RegistryClient
 from lockwarden.core.sources.registry.documents import DocumentReader
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.signed_sums import SignedSums
+from lockwarden.core.sources.single_flight import Once
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.platforms import POPULARITY, Platform, by_popularity

@@ -6,19 +6,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Final
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import LookupStarted, Report
 from lockwarden.core.evidence.source_answers import DIRECT, Outcome, Problem, SourceKind, SourceRef
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.sources.absent_release import AbsentRelease
-from lockwarden.core.sources.port import OpenRelease, SignatureVerifierPort
+from lockwarden.core.sources.interface import OpenRelease, SignatureVerifierPort
+from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.protocols.probing import Probes
 from lockwarden.core.sources.protocols.registry_documents import VersionsAnswer
 from lockwarden.core.sources.registry.client import RegistryClient
 from lockwarden.core.sources.registry.documents import DocumentReader
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
 from lockwarden.core.sources.registry.release import RegistryRelease
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import SourceError

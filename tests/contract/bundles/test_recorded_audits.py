@@ -31,21 +31,21 @@ from conformance.recordings import CASES
 from msgspec.structs import replace
 from servers.golden import GoldenWorld
 
-from lockwarden.cli.demo import demo_runtime, options_for
+from lockwarden.cli.interactive.demo import demo_runtime, options_for
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.bundles.archive import read_bundle
-from lockwarden.core.engine.lock_files import load
-from lockwarden.core.engine.source_spelling import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
-from lockwarden.core.reports.markdown import markdown_report
-from lockwarden.core.reports.text_report import text_report
+from lockwarden.core.reports.markdown.report import markdown_report
+from lockwarden.core.reports.text.report import text_report
+from lockwarden.core.review.context import Standards
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.standards import Standards
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import SignatureScheme
-from lockwarden.demo.building import DemoWorld
+from lockwarden.core.workspace.lock_files import load
+from lockwarden.demo.builder import DemoWorld
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.lockfile import LockEntry, lock_text
 from lockwarden.demo.releases import registry_sites

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.locations import Surroundings
+from lockwarden.core.cli_config.parser.locations import Surroundings
 from lockwarden.core.values.platforms import Platform
 
 

@@ -8,13 +8,13 @@ from typing import Protocol
 
 import pytest
 
-from lockwarden.core.cli_config.docker_helpers import find_docker_helper
-from lockwarden.core.cli_config.helper_programs import HelperLimits
+from lockwarden.core.cli_config.credentials.docker_helpers import find_docker_helper
+from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits
+from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
+from lockwarden.core.cli_config.credentials.stores import oci_credential_store
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.oci_credentials import OciCredentialStore
-from lockwarden.core.cli_config.settings import BasicCredential
-from lockwarden.core.cli_config.stores import oci_credential_store
+from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.settings import BasicCredential
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)

@@ -8,11 +8,11 @@ from typing import Protocol
 
 import pytest
 
-from lockwarden.core.cli_config.helper_programs import HelperLimits
+from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits
+from lockwarden.core.cli_config.credentials.stores import find_helper, token_store
+from lockwarden.core.cli_config.credentials.tokens import TokenStore
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.stores import find_helper, token_store
-from lockwarden.core.cli_config.tokens import TokenStore
+from lockwarden.core.cli_config.parser.locations import Surroundings
 from lockwarden.core.values.errors import NoAnswerError
 
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)

@@ -10,9 +10,9 @@ import pytest
 from servers.https import HttpsServer
 from servers.terraform import Workspace
 
+from lockwarden.core.cli_config.credentials.stores import token_store
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.stores import token_store
+from lockwarden.core.cli_config.parser.locations import Surroundings
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.platforms import Platform
 

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 from builders.document_signing import NAMESPACE, Minisigner, Signer, ed25519, every_kind, security_key
 
-from lockwarden.core.document_signatures.allowed_signers import read_allowed_signers
-from lockwarden.core.document_signatures.minisign import read_minisign_key, read_minisign_signature
-from lockwarden.core.document_signatures.ssh_keys import read_key
-from lockwarden.core.document_signatures.ssh_signature import read_ssh_signature
-from lockwarden.core.document_signatures.verification import is_good_minisign, is_good_ssh
+from lockwarden.core.signing.ssh.allowed_signers import read_allowed_signers
+from lockwarden.core.signing.ssh.minisign import read_minisign_key, read_minisign_signature
+from lockwarden.core.signing.ssh.ssh_keys import read_key
+from lockwarden.core.signing.ssh.ssh_signature import read_ssh_signature
+from lockwarden.core.signing.ssh.verification import is_good_minisign, is_good_ssh
 
 DOCUMENT = b'approval "registry.example.test/acme/widget" {}\n'
 

@@ -13,10 +13,10 @@ from builders.reading import SECOND_READER
 from contract.git.hostile import set_trap
 from contract.git.repositories import LOCK, Home, Work, lock_text
 
-from lockwarden.core.engine.organisation.committed_lock_files import CommittedState, LockFileReader, StateReader
-from lockwarden.core.engine.organisation.committed_standards import OrganisationPolicy
-from lockwarden.core.engine.organisation.places import places_of
 from lockwarden.core.git.clones import open_clone
+from lockwarden.core.organisation.committed_context import OrganisationPolicy
+from lockwarden.core.organisation.committed_lock_files import CommittedState, LockFileReader, StateReader
+from lockwarden.core.organisation.repositories import places_of
 from lockwarden.core.values.errors import GitError
 
 HEADER = '# This file is maintained automatically by "tofu init".\n'

@@ -8,7 +8,7 @@ import pytest
 from contract.git.repositories import Home, Work
 
 from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.places import way_of
+from lockwarden.core.git.paths import way_of
 from lockwarden.core.values.errors import GitError
 
 RULES = ".lockwarden.hcl"

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import LOCK, Home, Work, lock_text
 
-from lockwarden.core.git.program import Git
+from lockwarden.core.git.executable import Git
 from lockwarden.core.git.repository import find_repository
 from lockwarden.core.values.errors import GitError, ToolError
 

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.git.running import git_bounds
-from lockwarden.core.module_packages.git_packages import GitPackages
-from lockwarden.core.module_packages.git_remotes import GitRemotes
-from lockwarden.core.module_packages.trees import tree_in
-from lockwarden.core.modules.resolution import GitRepository, Unresolved
+from lockwarden.core.git.process import git_bounds
+from lockwarden.core.module_audit.fetch.git_packages import GitPackages
+from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
+from lockwarden.core.module_audit.fetch.trees import tree_in
+from lockwarden.core.modules.model.resolution import GitRepository, Unresolved
 from lockwarden.core.values.errors import ArchiveError
 
 _SSH = '#!/bin/sh\nfor last; do :; done\nexec sh -c "$last"\n'

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from servers.authority import Authority
 
 from lockwarden.core.http.host_tokens import CredentialsLookup, no_credentials
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 
 
 @pytest.fixture

@@ -17,8 +17,8 @@ from servers.proxy import Proxy
 
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.settings import HttpSettings
-from lockwarden.core.http.tls import tls_context
+from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.http.transport.tls import tls_context
 from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
 
 DISCOVERY = "https://example.test/.well-known/terraform.json"

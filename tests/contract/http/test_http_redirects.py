@@ -14,7 +14,7 @@ from contract.http_world import OK, Run, World
 from servers.authority import Authority
 
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 
 TOKEN = "s3cret"

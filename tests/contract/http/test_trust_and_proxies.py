@@ -18,8 +18,8 @@ from servers.https import HttpsServer, serving
 from servers.proxy import Proxy, proxying
 
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
-from lockwarden.core.http.tls import tls_context
+from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.http.transport.tls import tls_context
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.demo.world import Response
 

@@ -17,15 +17,15 @@ from servers.https import HttpsServer
 from servers.oci_registry import PASSWORD, USER, digest_of
 from servers.played import Played, transport_of
 
+from lockwarden.core.cache.local_packages import StoreLimits
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, ignore
 from lockwarden.core.evidence.source_answers import SourceAnswer
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.oci.credentials import OciCredential
 from lockwarden.core.oci.registry import Registries, RegistryRules
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
-from lockwarden.core.store.packages import PackageStore
-from lockwarden.core.store.packages_on_disk import StoreLimits
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.oci_templates import UriTemplate

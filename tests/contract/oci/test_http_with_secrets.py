@@ -13,12 +13,12 @@ import pytest
 from contract.oci.asking import ELSEWHERE, HOST, Asking, redirect
 from servers.https import HttpsServer, serving
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.downloads import download
 from lockwarden.core.http.package_streams import PackageStream
-from lockwarden.core.http.settings import HttpSettings
-from lockwarden.core.store.packages import PackageStore
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.demo.world import Response

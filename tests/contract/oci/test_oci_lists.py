@@ -12,9 +12,9 @@ from contract.oci.kinds import Shelf
 from servers.https import Respond
 from servers.oci_registry import TokenGate, basic
 
-from lockwarden.core.cli_config.templates import parse_template
+from lockwarden.core.cli_config.parser.templates import parse_template
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.oci import pages
+from lockwarden.core.oci import pagination as pages
 from lockwarden.core.oci.catalog import fitting_repositories, list_repositories
 from lockwarden.core.oci.registry import Registries
 from lockwarden.core.oci.tags import TagList, list_tags

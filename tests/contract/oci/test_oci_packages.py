@@ -13,10 +13,10 @@ from contract.oci.kinds import LINUX_ZIP, Shelf, entry, image, index
 from contract.oci.providers import NAME, codes, hashed, provider_shelf, served
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, TARGET, digest_of
 
+from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.evidence.events import AuditEvent, PackageChecked
 from lockwarden.core.evidence.observations import ListedByMirror
 from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
-from lockwarden.core.store.packages_on_disk import StoreLimits
 from lockwarden.core.values.severity import Severity
 from lockwarden.demo.world import Response
 

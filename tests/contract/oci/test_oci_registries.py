@@ -15,18 +15,18 @@ from servers.golden import WORLD
 from servers.https import Respond
 from servers.oci_registry import Registry, TokenGate, basic, scope_of
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, PackageChecked, PackageProgress
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, ListedByMirror
 from lockwarden.core.evidence.selection import recorded
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceAnswer
-from lockwarden.core.oci.access import Access
+from lockwarden.core.oci.authentication import Access
 from lockwarden.core.oci.blobs import Blobs
 from lockwarden.core.oci.catalog import fitting_repositories, list_repositories
 from lockwarden.core.oci.credentials import OciCredential
 from lockwarden.core.oci.documents import Descriptor
 from lockwarden.core.oci.registry import Registries, RegistryRules
 from lockwarden.core.oci.tags import list_tags
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import Stage

@@ -15,11 +15,11 @@ from contract.oci.asking import HOST, ORIGIN, Asking, Known, known
 from contract.oci.kinds import Shelf
 from servers.oci_registry import PASSWORD, Registry, TokenGate, basic
 
-from lockwarden.core.engine.audit import PlatformChoice, ReleasePlan
-from lockwarden.core.engine.audit_runner import audit_runner
-from lockwarden.core.engine.options import AuditOptions
-from lockwarden.core.engine.runtime import Runtime
-from lockwarden.core.engine.source_spelling import parse_source_spec
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runner import audit_runner
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.source_specs import parse_source_spec
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.values.clients import ClientSettings

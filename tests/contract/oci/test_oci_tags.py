@@ -11,12 +11,12 @@ from contract.oci.asking import HOST, Asking, Scripted, manifest_response, redir
 from contract.oci.kinds import LINUX_ZIP, ZIPS, Shelf
 from contract.oci.providers import NAME, TAG, codes, hashed, provider_shelf, served
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
 from lockwarden.core.oci.registry import Registries
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.oci_templates import UriTemplate
 from lockwarden.core.values.severity import Severity

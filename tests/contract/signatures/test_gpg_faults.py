@@ -16,7 +16,7 @@ from contract.signatures.workshop import DOCUMENT, NOW, Judge, Key, MakeGpg, Wor
 from lockwarden.core.signatures.gpg import Cancellation, kill_group
 from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
-from lockwarden.core.system.allowance import Allowance, AuditLimits, begin_allowance
+from lockwarden.core.system.budget import Allowance, AuditLimits, begin_allowance
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 from lockwarden.core.values.signing_keys import SignatureReport, SignatureState
 

@@ -11,7 +11,7 @@ from builders.verifying import verify_now
 from contract.signatures.workshop import DOCUMENT, NOW, MakeGpg
 
 from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.system.allowance import AuditLimits, begin_allowance
+from lockwarden.core.system.budget import AuditLimits, begin_allowance
 from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.signing_keys import SignatureState
 

@@ -37,13 +37,13 @@ from builders.tables import table
 from builders.zips import BINARY, Entry, Zip, plain
 from servers.golden import RECORDINGS, WORLD
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, LookupStarted, PackageChecked, ignore
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.selection import recorded
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceAnswer, SourceKind
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

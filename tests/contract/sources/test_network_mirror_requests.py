@@ -34,16 +34,16 @@ from servers.golden import RECORDINGS, GoldenWorld
 from servers.https import HttpsServer, serving
 from servers.proxy import Proxy
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent, LookupStarted, PackageChecked, PackageProgress
 from lockwarden.core.evidence.observations import (
     ComputedLocally,
 )
 from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer, Unlisted
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror import documents
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

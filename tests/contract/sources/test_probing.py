@@ -11,14 +11,14 @@ import pytest
 from servers.https import Breakage, Broken
 from servers.played import Played
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 from lockwarden.core.sources.protocols.probing import Probes
 from lockwarden.core.sources.registry.client import RegistryClient
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import NotThereError

@@ -12,8 +12,8 @@ from lockwarden.core.approvals.model import NO_APPROVALS
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.record import HEADER, with_approval
 from lockwarden.core.approvals.serial import with_serial
-from lockwarden.core.engine.approvals_signing import approvals_to_sign
 from lockwarden.core.values.errors import InputError, OwnFileEditError
+from lockwarden.core.workspace.files.approvals_signing import approvals_to_sign
 
 FIRST = HEADER + '\ndocument {\n  serial = 1\n  signer = "ada@example.test"\n}\n\n' + BLOCK
 

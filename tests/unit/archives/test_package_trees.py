@@ -10,8 +10,8 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.archives.programs import program_kind
-from lockwarden.core.engine import package_trees
-from lockwarden.core.engine.package_trees import look_into_path
+from lockwarden.core.compare import package_trees
+from lockwarden.core.compare.package_trees import look_into_path
 from lockwarden.core.values.errors import ArchiveError
 
 PROGRAM = "terraform-provider-x_v1.0.0"

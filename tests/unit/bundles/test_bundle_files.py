@@ -25,7 +25,7 @@ from lockwarden.core.bundles.model import (
     HeardRecord,
     PlatformsRecord,
 )
-from lockwarden.core.bundles.replaying import Replayer
+from lockwarden.core.bundles.replay import Replayer
 from lockwarden.core.values.errors import InputError
 
 BODY = b'{"versions": []}'

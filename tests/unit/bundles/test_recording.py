@@ -16,7 +16,7 @@ from lockwarden.core.bundles.model import PlatformsRecord, SourceRecord
 from lockwarden.core.bundles.recording import Recorder
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.tape import DocumentQuestion
+from lockwarden.core.http.interceptor import DocumentQuestion
 from lockwarden.core.values.errors import BadAnswerError, InputError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 

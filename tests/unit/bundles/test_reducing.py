@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.bundles.reducing import (
+from lockwarden.core.bundles.redaction import (
     Secrets,
     bare,
     numbered,

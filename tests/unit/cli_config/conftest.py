@@ -6,12 +6,12 @@ from collections.abc import Callable, Mapping
 
 import pytest
 
-from lockwarden.core.cli_config.configuration_diagnostics import ConfigurationDiagnostics
-from lockwarden.core.cli_config.file_settings import read_settings
-from lockwarden.core.cli_config.ignored_settings import IgnoredSetting
 from lockwarden.core.cli_config.merging import merge
-from lockwarden.core.cli_config.reading import parse
-from lockwarden.core.cli_config.settings import CliConfig, FileSettings
+from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.cli_config.parser.file_settings import read_settings
+from lockwarden.core.cli_config.parser.ignored_settings import IgnoredSetting
+from lockwarden.core.cli_config.parser.reading import parse
+from lockwarden.core.cli_config.parser.settings import CliConfig, FileSettings
 from lockwarden.core.values.diagnostics import Diagnostic
 
 ReadConfig = Callable[..., CliConfig]

@@ -7,13 +7,13 @@ import json
 from collections.abc import Callable
 from pathlib import Path
 
+from lockwarden.core.cli_config.credentials.docker_files import parse_docker_file
+from lockwarden.core.cli_config.credentials.oci_credentials import ContainerFiles
+from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
+from lockwarden.core.cli_config.credentials.tokens import TokenStore
 from lockwarden.core.cli_config.describe import ConfigFacts, DescribedLine, Section, describe
-from lockwarden.core.cli_config.docker_files import parse_docker_file
-from lockwarden.core.cli_config.oci_credentials import ContainerFiles
-from lockwarden.core.cli_config.service_helpers import HelperProgram
-from lockwarden.core.cli_config.serving import implied_installation
-from lockwarden.core.cli_config.settings import CliConfig
-from lockwarden.core.cli_config.tokens import TokenStore
+from lockwarden.core.cli_config.method_selection import implied_installation
+from lockwarden.core.cli_config.parser.settings import CliConfig
 
 ReadConfig = Callable[..., CliConfig]
 SECRET = "hidden"

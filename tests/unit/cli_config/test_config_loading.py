@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from lockwarden.core.cli_config.credentials.oci_credentials import read_container_files
 from lockwarden.core.cli_config.loading import MAX_FILES, load_cli_config
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.oci_credentials import read_container_files
-from lockwarden.core.cli_config.reading import MAX_BYTES
-from lockwarden.core.cli_config.settings import CliConfig
+from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.reading import MAX_BYTES
+from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.errors import CliConfigError
 from lockwarden.core.values.platforms import Platform
 

@@ -8,7 +8,7 @@ from pathlib import PurePath
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.locations import (
+from lockwarden.core.cli_config.parser.locations import (
     Surroundings,
     config_folder,
     container_auth_files,

@@ -7,10 +7,10 @@ import json
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config import json_grammar
-from lockwarden.core.cli_config.reading import MAX_BYTES, parse
-from lockwarden.core.hcl import words
-from lockwarden.core.hcl.grammar import MAX_DEPTH
+from lockwarden.core.cli_config.parser import json_grammar
+from lockwarden.core.cli_config.parser.reading import MAX_BYTES, parse
+from lockwarden.core.hcl import lexer as words
+from lockwarden.core.hcl.parser import MAX_DEPTH
 from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value
 
 

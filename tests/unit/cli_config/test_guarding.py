@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.guarding import guarded, out_of_reach, refuse_source, refuse_user_site
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.serving import implied_installation
-from lockwarden.core.cli_config.settings import Direct, FilesystemMirror, ProviderInstallation
-from lockwarden.core.git.reach import NO_REACH, Reach
+from lockwarden.core.cli_config.base_guards import guarded, out_of_reach, refuse_source, refuse_user_site
+from lockwarden.core.cli_config.method_selection import implied_installation
+from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, ProviderInstallation
+from lockwarden.core.git.untrusted_paths import NO_REACH, Reach
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.platforms import Platform

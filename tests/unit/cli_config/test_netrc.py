@@ -6,7 +6,7 @@ import base64
 
 import pytest
 
-from lockwarden.core.cli_config.netrc import parse_netrc
+from lockwarden.core.cli_config.credentials.netrc import parse_netrc
 
 
 @pytest.mark.parametrize(

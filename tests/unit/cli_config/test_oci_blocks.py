@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import pytest
 
-from lockwarden.core.cli_config.configuration_diagnostics import ConfigurationDiagnostics
-from lockwarden.core.cli_config.oci_blocks import read_oci_defaults
-from lockwarden.core.cli_config.reading import parse
-from lockwarden.core.cli_config.settings import (
+from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.cli_config.parser.oci_blocks import read_oci_defaults
+from lockwarden.core.cli_config.parser.reading import parse
+from lockwarden.core.cli_config.parser.settings import (
     BasicCredential,
     CliConfig,
     HelperCredential,

@@ -10,15 +10,15 @@ from typing import Any
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.docker_files import DockerFile, DockerFileError, parse_docker_file
-from lockwarden.core.cli_config.oci_selection import (
+from lockwarden.core.cli_config.credentials.docker_files import DockerFile, DockerFileError, parse_docker_file
+from lockwarden.core.cli_config.credentials.oci_selection import (
     MalformedEntry,
     MalformedEntryError,
     OciCandidate,
     candidates_for,
     choose,
 )
-from lockwarden.core.cli_config.settings import BasicCredential, CliConfig, HelperCredential
+from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, HelperCredential
 
 ReadConfig = Callable[..., CliConfig]
 DOMAIN, REPOSITORY = "r.test:5000", "team/x/plain"

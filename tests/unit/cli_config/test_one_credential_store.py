@@ -8,11 +8,11 @@ from threading import Barrier, BrokenBarrierError, Thread
 
 import pytest
 
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.oci_credentials import OciCredentialStore
-from lockwarden.core.cli_config.stores import oci_credential_store
-from lockwarden.core.engine import operator_configuration
-from lockwarden.core.engine.operator_configuration import Configured
+from lockwarden.core.audit import client_configuration as operator_configuration
+from lockwarden.core.audit.client_configuration import Configured
+from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
+from lockwarden.core.cli_config.credentials.stores import oci_credential_store
+from lockwarden.core.cli_config.parser.locations import Surroundings
 
 WAIT = 0.05
 """Seconds that whoever makes a store waits for somebody who makes another one."""

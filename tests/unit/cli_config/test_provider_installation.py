@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from lockwarden.core.cli_config.settings import (
+from lockwarden.core.cli_config.parser.settings import (
     CliConfig,
     Direct,
     FilesystemMirror,

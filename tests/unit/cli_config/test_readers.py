@@ -8,9 +8,9 @@ import pytest
 
 from lockwarden.core.cli_config.describe_methods import selection_words
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.serving import effective_installation
-from lockwarden.core.cli_config.settings import CliConfig
+from lockwarden.core.cli_config.method_selection import effective_installation
+from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform

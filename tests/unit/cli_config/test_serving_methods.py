@@ -9,9 +9,14 @@ import pytest
 from msgspec.structs import replace
 
 from lockwarden.core.cli_config.describe import who_serves
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.serving import effective_installation, folder_holds, implied_installation, serves
-from lockwarden.core.cli_config.settings import CliConfig, Direct, FilesystemMirror
+from lockwarden.core.cli_config.method_selection import (
+    effective_installation,
+    folder_holds,
+    implied_installation,
+    serves,
+)
+from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.settings import CliConfig, Direct, FilesystemMirror
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 

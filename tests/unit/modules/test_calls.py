@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from lockwarden.core.configuration.json_form import read_json
-from lockwarden.core.configuration.native import read_native
-from lockwarden.core.modules.calls import CallsFile, ModuleCall, calls_of
-from lockwarden.core.modules.pinning import Pinning
+from lockwarden.core.modules.model.calls import CallsFile, ModuleCall, calls_of
+from lockwarden.core.modules.model.pinning import Pinning
+from lockwarden.core.tfconfig.json_parser import read_json
+from lockwarden.core.tfconfig.native_parser import read_native
 
 REGISTRY = "registry.opentofu.org"
 

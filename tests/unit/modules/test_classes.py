@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.pinning import Classified, Pinning, classify, refused, unknown
-from lockwarden.core.modules.sources import parse_module_source
+from lockwarden.core.modules.model.pinning import Classified, Pinning, classify, refused, unknown
+from lockwarden.core.modules.model.sources import parse_module_source
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.source_redaction import redacted_source
 

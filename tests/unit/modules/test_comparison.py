@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.comparison import CopyState, compared_copy, tree_h1, unknown_copy
+from lockwarden.core.modules.model.comparison import CopyState, compared_copy, tree_h1, unknown_copy
 
 A, B = "a" * 64, "b" * 64
 PACKAGE = {"main.tf": A, ".hidden": A}

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.indirection import (
+from lockwarden.core.modules.model.indirection import (
     Location,
     address_in_page,
     is_relative,

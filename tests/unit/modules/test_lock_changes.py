@@ -7,8 +7,8 @@ from datetime import UTC, datetime
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.lock_changes import LockChange, LockChangeKind, changes_of_lock
-from lockwarden.core.modules.module_lock import LockedModule, ModuleLock
+from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, changes_of_lock
+from lockwarden.core.modules.model.module_lock import LockedModule, ModuleLock
 
 AT = datetime(2026, 11, 28, tzinfo=UTC)
 ONE = LockedModule(source="git::https://example.test/vpc?ref=v1", revision="a" * 40, by="Ada", at=AT)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.calls import ModuleCall
-from lockwarden.core.modules.own_revisions import own_revision
+from lockwarden.core.modules.model.calls import ModuleCall
+from lockwarden.core.modules.model.pinned_revisions import own_revision
 
 
 @table(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from lockwarden.core.modules.package_diff import (
+from lockwarden.core.review.package_diff import (
     MAX_ALL_LINES,
     MAX_FILES,
     MAX_TEXT,

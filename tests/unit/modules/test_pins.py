@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.configuration.editing import read_body
-from lockwarden.core.modules.calls import CallsFile, calls_of
-from lockwarden.core.modules.listing import ListedCall
-from lockwarden.core.modules.pins import PinnedFile, pinned_file
+from lockwarden.core.modules.model.calls import CallsFile, calls_of
+from lockwarden.core.modules.model.listing import ListedCall
+from lockwarden.core.modules.model.pins import PinnedFile, pinned_file
+from lockwarden.core.tfconfig.editing import read_body
 from lockwarden.core.values.errors import FileChangedError
 
 SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'

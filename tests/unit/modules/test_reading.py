@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.configuration.files import Limits
-from lockwarden.core.modules import reading
-from lockwarden.core.modules.installed import InstalledState
-from lockwarden.core.modules.listing import ModuleListing
-from lockwarden.core.modules.pinning import Pinning
-from lockwarden.core.modules.reading import LIMITS, list_calls
+from lockwarden.core.modules.model import reading
+from lockwarden.core.modules.model.installed import InstalledState
+from lockwarden.core.modules.model.listing import ModuleListing
+from lockwarden.core.modules.model.pinning import Pinning
+from lockwarden.core.modules.model.reading import LIMITS, list_calls
 from lockwarden.core.system.configuration_files import FolderFiles
+from lockwarden.core.tfconfig.files import Limits
 from lockwarden.core.values.clients import Client
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.modules.registry_versions import LONGEST, newest_version
+from lockwarden.core.modules.model.registry_versions import LONGEST, newest_version
 
 
 @table(

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.oci_sources import oci_source
-from lockwarden.core.modules.resolution import (
+from lockwarden.core.modules.model.oci_sources import oci_source
+from lockwarden.core.modules.model.resolution import (
     ArchiveUrl,
     GitRepository,
     PageUrl,
@@ -20,7 +20,7 @@ from lockwarden.core.modules.resolution import (
     revision_in,
     wanted_references,
 )
-from lockwarden.core.modules.sources import RemoteSource, parse_module_source
+from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
 
 A, B, C = ("a" * 40, "b" * 40, "c" * 40)
 LISTING = (

@@ -14,8 +14,8 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
-from lockwarden.core.oci.access import Access
+from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.oci.authentication import Access
 from lockwarden.core.oci.credentials import NoCredentials, OciCredential
 from lockwarden.core.oci.registry import Registries
 from lockwarden.core.oci.tokens import DEFAULT_SECONDS, BearerToken, TokenRequest, fetch_token

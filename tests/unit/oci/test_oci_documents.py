@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from builders.tables import table
 
-from lockwarden.core.oci.answers import errors_in
 from lockwarden.core.oci.documents import MAX_ENTRIES, read_config, read_image, read_index
-from lockwarden.core.oci.pages import next_link
+from lockwarden.core.oci.error_responses import errors_in
+from lockwarden.core.oci.pagination import next_link
 from lockwarden.core.oci.tags import MAX_TAGS, TagList
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.platforms import Platform

@@ -13,8 +13,8 @@ from unit.oci.tars import BINARY, PLAIN, file, folder, h1, inspect, layer_file, 
 
 from lockwarden.core.archives import compression
 from lockwarden.core.archives.inspection import ArchiveLimits
+from lockwarden.core.cache.unpacked_packages import inspect_folder
 from lockwarden.core.oci.layers import inspect_layers
-from lockwarden.core.store.unpacked_folders import inspect_folder
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.oci_references import Digest
 

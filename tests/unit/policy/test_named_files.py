@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.engine import policy_named_files
-from lockwarden.core.engine.policy_named_files import committed_beside, on_disk
 from lockwarden.core.values.errors import GitError, InputError
+from lockwarden.core.workspace.files import policy_named_files
+from lockwarden.core.workspace.files.policy_named_files import committed_beside, on_disk
 
 
 def test_a_file_of_a_commit_is_named_from_the_policys_folder() -> None:

@@ -7,7 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.engine.policy_files import (
+from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.values.errors import InputError, PolicyError
+from lockwarden.core.workspace.files.policy_files import (
     POLICY_VARIABLE,
     FoundPolicy,
     SearchedPolicy,
@@ -15,8 +17,6 @@ from lockwarden.core.engine.policy_files import (
     load_policy,
     search_policy,
 )
-from lockwarden.core.policy.model import POLICY_FILE_NAME
-from lockwarden.core.values.errors import InputError, PolicyError
 
 RULES = b'require {\n  providers = ["*/*/*"]\n  signed = true\n}\n'
 

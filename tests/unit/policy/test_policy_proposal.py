@@ -32,9 +32,9 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.policy.read import read_policy
-from lockwarden.core.review.policy_proposal import proposal
+from lockwarden.core.review.context import Standards
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.standards import Standards
+from lockwarden.core.review.signers.policy_proposal import proposal
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

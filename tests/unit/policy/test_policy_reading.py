@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.engine.policy_files import policy_of
 from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, together
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.workspace.files.policy_files import policy_of
 
 FINGERPRINT = "0123456789ABCDEF0123456789ABCDEF01234567"
 EXAMPLE = f"""\

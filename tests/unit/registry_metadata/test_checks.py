@@ -11,8 +11,8 @@ import pytest
 from builders.registry_metadata import SAMPLE, SAMPLE_H1, Registry, target
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.across import AcrossFiles
 from lockwarden.core.registry_metadata.checks import MetadataFile, form_findings, listed_findings
+from lockwarden.core.registry_metadata.cross_checks import AcrossFiles
 from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, read_metadata
 from lockwarden.core.registry_metadata.sampling import Sampler, most_wrong
 from lockwarden.core.values.problem_codes import ProblemCode

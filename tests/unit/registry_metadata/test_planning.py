@@ -10,7 +10,7 @@ import pytest
 from builders.registry_metadata import HOST, SAMPLE, SAMPLE_H1, Registry, target
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.applying import filling_of
+from lockwarden.core.registry_metadata.apply import filling_of
 from lockwarden.core.registry_metadata.journal_lines import (
     JournalLine,
     State,

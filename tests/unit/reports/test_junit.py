@@ -29,7 +29,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.junit import junit_report
-from lockwarden.core.reports.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.printable import reveal
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports import sarif
-from lockwarden.core.reports.result import FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.sarif import rooted, sarif_report
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from builders.audits import DEFAULT_HOST_ADDRESS, VERSION
 
+from lockwarden.core.audit.configured_sources import configured_sources, with_sources
+from lockwarden.core.audit.scheduler import ReleasePlan
+from lockwarden.core.audit.source_specs import name_sources
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.serving import effective_installation
-from lockwarden.core.engine.audit import ReleasePlan
-from lockwarden.core.engine.configured_sources import configured_sources, with_sources
-from lockwarden.core.engine.source_spelling import name_sources
+from lockwarden.core.cli_config.method_selection import effective_installation
+from lockwarden.core.cli_config.parser.locations import Surroundings
 from lockwarden.core.values.platforms import Platform
 
 

@@ -6,13 +6,13 @@ from pathlib import Path
 
 from builders.audits import ADDRESS, VERSION
 
+from lockwarden.core.audit.configured_sources import ORIGINS, configured_sources, overridden, with_sources
+from lockwarden.core.audit.scheduler import ReleasePlan
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.cli_config.serving import effective_installation
-from lockwarden.core.cli_config.settings import ProviderInstallation
-from lockwarden.core.engine.audit import ReleasePlan
-from lockwarden.core.engine.configured_sources import ORIGINS, configured_sources, overridden, with_sources
-from lockwarden.core.engine.source_spelling import SourceSpec, name_sources
+from lockwarden.core.cli_config.method_selection import effective_installation
+from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.cli_config.parser.settings import ProviderInstallation
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform

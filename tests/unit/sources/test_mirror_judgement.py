@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from builders.tables import table
 
-from lockwarden.core.sources.network_mirror.judgement import (
+from lockwarden.core.sources.network_mirror.hash_checks import (
     GivenOut,
     Promise,
     list_problems,

@@ -21,8 +21,14 @@ from lockwarden.core.oci.media_types import (
     PROVIDER_TARGET,
     ZIP_LAYER,
 )
-from lockwarden.core.sources.oci_mirror.offers import IndexOffers, LayerChoice, ambiguity, layer_of, offers_of
-from lockwarden.core.sources.oci_mirror.wrong_kinds import (
+from lockwarden.core.sources.oci_mirror.platform_selection import (
+    IndexOffers,
+    LayerChoice,
+    ambiguity,
+    layer_of,
+    offers_of,
+)
+from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
     unlabelled,
     wrong_entries,
     wrong_image,

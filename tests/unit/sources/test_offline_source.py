@@ -13,17 +13,17 @@ import httpx
 from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, VERSION, audit, zh
 from builders.stored_packages import receive
 
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.network import opened_network
-from lockwarden.core.engine.options import AuditOptions
-from lockwarden.core.engine.runtime import Runtime
+from lockwarden.core.audit.network import opened_network
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.cache.fresh_packages import FreshPackageStore
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import ignore
 from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer, SourceRef
-from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.verdicts import Verdict, judge_locked
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict, judge_locked
 from lockwarden.core.sources.offline import OfflineSource
-from lockwarden.core.store.fresh_packages import FreshPackageStore
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.clients import ClientSettings
 
 

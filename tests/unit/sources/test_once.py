@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from lockwarden.core.sources.once import Once
+from lockwarden.core.sources.single_flight import Once
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 

@@ -27,8 +27,8 @@ from lockwarden.core.archives.inspection import Oddity, OddityCode
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim, UnsignedPackages
-from lockwarden.core.sources.registry.answer import PlatformAnswer
 from lockwarden.core.sources.registry.checks import answer_refusal
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
 from lockwarden.core.sources.registry.packages import ReceivedPackage, answer_problems
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import conflicting_files

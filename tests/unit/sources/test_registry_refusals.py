@@ -9,10 +9,10 @@ import time
 import pytest
 from builders.tables import table
 
+from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.settings import HttpSettings
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.registry.client import RegistryClient
-from lockwarden.core.store.packages import PackageStore
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import SourceError

@@ -23,8 +23,8 @@ from builders.tables import table
 
 from lockwarden.core.evidence.observations import ListShape, ReportedByRegistry
 from lockwarden.core.sources.protocols.registry_documents import ExtraHashes, PackageClaim, UnsignedPackages
-from lockwarden.core.sources.registry.answer import PlatformAnswer
-from lockwarden.core.sources.registry.reports import RegistryReports
+from lockwarden.core.sources.registry.package_response import PlatformAnswer
+from lockwarden.core.sources.registry.reported_hashes import RegistryReports
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.system.outside_programs import browser_command, editor_command, run_beside, run_in_foreground
+from lockwarden.core.system.launchers import browser_command, editor_command, run_beside, run_in_foreground
 from lockwarden.core.values.errors import ToolError
 
 URL = "https://releases.example.test/widget/SHA256SUMS"

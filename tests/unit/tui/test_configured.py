@@ -6,15 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.locations import Surroundings
-from lockwarden.core.engine.audit import PlatformChoice
-from lockwarden.core.engine.configured_sources import ORIGINS
-from lockwarden.core.engine.operator_configuration import Configured, ConfiguredOciCredentials
-from lockwarden.core.engine.options import AuditOptions
-from lockwarden.core.engine.runtime import Runtime
-from lockwarden.core.engine.source_spelling import parse_source_spec
-from lockwarden.core.http.settings import HttpSettings
-from lockwarden.core.system.surroundings import clock
+from lockwarden.core.audit.client_configuration import Configured, ConfiguredOciCredentials
+from lockwarden.core.audit.configured_sources import ORIGINS
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import parse_source_spec
+from lockwarden.core.cli_config.parser.locations import Surroundings
+from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.system.environment import clock
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform
 

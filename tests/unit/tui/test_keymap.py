@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from lockwarden.core.engine.user_settings import nearest
+from lockwarden.core.audit.user_settings import nearest
 from lockwarden.tui.keymap import BY_NAME, KeymapError, checked_keymap
 
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.engine.audit import DEFAULT_JOBS, PlatformChoice
-from lockwarden.core.engine.options import AuditOptions, given_options, platform_choice, read_options
+from lockwarden.core.audit.options import AuditOptions, given_options, platform_choice, read_options
+from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.values.errors import InputError, InvalidPlatformError
 from lockwarden.core.values.platforms import Platform
 

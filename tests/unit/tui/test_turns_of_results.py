@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from lockwarden.tui.audits import AuditControl
+from lockwarden.tui.audit_controller import AuditControl
 
 
 class Host:
@@ -41,7 +41,7 @@ class Host:
 @pytest.fixture
 def host(monkeypatch: pytest.MonkeyPatch) -> Host:
     host = Host()
-    monkeypatch.setattr("lockwarden.tui.audits.monotonic", lambda: host.now)
+    monkeypatch.setattr("lockwarden.tui.audit_controller.monotonic", lambda: host.now)
     return host
 
 

@@ -15,7 +15,7 @@ from servers.played import Played
 from lockwarden.core.evidence.events import LookupStarted, PackageChecked, PackageProgress, ignore
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Outcome, SourceAnswer
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity

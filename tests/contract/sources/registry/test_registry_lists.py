@@ -16,8 +16,8 @@ from servers.played import Played
 
 from lockwarden.core.evidence.observations import ComputedLocally, ListShape, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.verdicts import Verdict
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

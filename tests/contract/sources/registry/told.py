@@ -6,8 +6,8 @@ from builders.registry_runs import DARWIN, LINUX, WINDOWS, Registry
 from contract.sources.registry.conftest import ADDRESS
 
 from lockwarden.core.evidence.source_answers import Problem, SourceAnswer
-from lockwarden.core.review.evidence import Evidence
-from lockwarden.core.review.verdicts import Verdict, judge_locked
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict, judge_locked
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.packages import DemoPackage

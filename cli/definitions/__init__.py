@@ -1,0 +1,1 @@
+"""Command and option declarations. Implementations are imported only when a command runs."""

@@ -1,0 +1,96 @@
+"""The command that most jobs run, apart from all others: their options would only cost it time."""
+
+from __future__ import annotations
+
+import os
+
+import click
+
+from lockwarden.cli.shared.options import (
+    NAMES_FOLLOW,
+    audit_options,
+    change_options,
+    evidence_options,
+    lock_file_arguments,
+    names_follow_option,
+    recursive_option,
+    report_options,
+)
+
+
+class _Check(click.Command):
+    """Handles `--names-follow`, which marks a run as a pre-commit hook.
+
+    pre-commit passes the user's `args` and the commit's file names as one list, and a commit can add a directory named
+    `--source=mirror`. An argument before `--` that could be either is therefore rejected.
+    """
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        options = args[: args.index("--")] if "--" in args else args
+        ctx.meta[NAMES_FOLLOW] = NAMES_FOLLOW in options
+        if NAMES_FOLLOW in options and ("--" not in args or os.path.lexists("--")):
+            for argument in options:
+                if argument.startswith("-") and os.path.lexists(argument):
+                    raise click.UsageError(
+                        f'"{argument}" looks like an option but is also a path in the repository.'
+                        ' End the hook arguments with "--", for example args: [--offline, --]',
+                        ctx,
+                    )
+        return super().parse_args(ctx, args)
+
+
+@click.command(cls=_Check)
+@lock_file_arguments
+@names_follow_option
+@recursive_option
+@change_options
+@audit_options
+@evidence_options
+@report_options
+@click.option("-v", "--verbose", is_flag=True, help="Show every hash as a table.")
+@click.option("--explain", metavar="ADDRESS", help="Print the whole reasoning about this provider, or module.NAME.")
+@click.option(
+    "--modules",
+    "with_modules",
+    is_flag=True,
+    help="Check the configurations' modules, too: what their sources mean today, beside the module lock.",
+)
+@click.option(
+    "--journal",
+    "journals",
+    multiple=True,
+    metavar="FILE",
+    type=click.Path(),
+    help="With -v or --explain, tell also what this journal of “lockwarden registry backfill” has seen of packages "
+    "that nothing vouches for now. May be given several times.",
+)
+def check(
+    paths: tuple[str, ...],
+    form: str,
+    reports: tuple[str, ...],
+    verbose: bool,
+    explain: str | None,
+    recursive: bool,
+    with_modules: bool,
+    journals: tuple[str, ...],
+    **given: object,
+) -> int:
+    """Audit lock files; the exit code is the result."""
+    from lockwarden.cli.commands.check import check
+    from lockwarden.core.audit.options import given_options
+
+    if click.get_current_context().meta[NAMES_FOLLOW] and given["base"] == "HEAD":
+        from lockwarden.cli.shared.hook_base import select_hook_base
+
+        given["base"] = select_hook_base(paths)
+    return check(
+        paths,
+        given_options(given),
+        form=form,
+        reports=reports,
+        verbose=verbose,
+        explain=explain,
+        recursive=recursive,
+        with_modules=with_modules,
+        journals=journals,
+    )

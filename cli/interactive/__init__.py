@@ -1,0 +1,1 @@
+"""Commands that start the TUI, in a terminal or a browser."""

@@ -1,0 +1,67 @@
+"""A review that can write nothing: its ports read as always, and refuse whatever would change a file."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from msgspec.structs import replace
+
+from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.hints import Action, Hint
+from lockwarden.tui.state.ports import (
+    ConflictReader,
+    ModuleReader,
+    StandardsReader,
+)
+
+if TYPE_CHECKING:
+    from lockwarden.core.audit.source_specs import SourceSpec
+    from lockwarden.tui.state.ports import HoldTo, ReviewSetup
+
+
+class ReadOnlyError(InputError):
+    """Something was to be written, and this review was begun as one that writes nothing."""
+
+
+def read_only(setup: ReviewSetup) -> ReviewSetup:
+    """The same review without a way to write a file or to start a program, with another base, too."""
+    return replace(
+        setup,
+        title_note=" (read only)",
+        save=_refused,
+        store=_Reading(setup.store, StandardsReader),
+        modules=None if setup.modules is None else _Reading(setup.modules, ModuleReader),
+        conflicts=None if setup.conflicts is None else _Reading(setup.conflicts, ConflictReader),
+        programs=None,
+        held_to=None if setup.held_to is None else _held_to(setup.held_to),
+    )
+
+
+def _held_to(begin: HoldTo) -> HoldTo:
+    def begun(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
+        return read_only(begin(base, typed))
+
+    return begun
+
+
+class _Reading:
+    """Exposes the members of a port that its reader protocol declares. Any other method raises ReadOnlyError."""
+
+    def __init__(self, port: object, reader: type) -> None:
+        vars(self).update(_port=port, _allowed={*vars(reader), *reader.__annotations__})
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._port, name) if name in self._allowed else _refused
+
+    def __setattr__(self, name: str, value: object) -> None:
+        if name not in self._allowed:
+            _refused()
+        setattr(self._port, name, value)
+
+
+def _refused(*_: object, **__: object) -> NoReturn:
+    raise ReadOnlyError(
+        "this review is read only, so nothing was written",
+        hint=Hint("begin it without --read-only, or serve it with --write", Action.RESTART_WRITABLE),
+    )

@@ -1,0 +1,1 @@
+"""Options, output and process set-up shared by all commands."""

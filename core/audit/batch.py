@@ -1,0 +1,211 @@
+"""From lock files to their reviews: audits each release once, however many files hold it, and judges every file."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.requested_platforms import policy_choice, wanted_platforms
+from lockwarden.core.audit.runner import AuditRunner, audit_runner
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.evidence.events import Report, ignore
+from lockwarden.core.evidence.recorded import RecordedEvidence
+from lockwarden.core.evidence.source_answers import Audit, SourceRef
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult, UsedConfiguration
+from lockwarden.core.review.batch_evaluation import Judging
+from lockwarden.core.review.context import NO_STANDARDS, Standards
+from lockwarden.core.review.misplaced_hashes import with_other_providers
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.recorded_evidence import HOW_TO_VOUCH
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.versions import Version
+from lockwarden.core.workspace.lock_files import Loaded
+
+LockedRelease = tuple[ProviderAddress, Version]
+"""What is audited once, however many lock files hold it."""
+
+
+async def audit_files(loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report) -> RunResult:
+    """Audit all files that could be read. Raises ToolError when a program is missing that the sources need."""
+    run = await _audit_by_client(loaded, options, runtime, report)
+    files = _with_other_providers(run.files)
+    evidence = _as_judged(run.evidence, (file.review for file in files if file.review is not None))
+    return replace(run, files=files, evidence=evidence)
+
+
+async def _audit_by_client(
+    loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report
+) -> RunResult:
+    """Audit each lock file with the sources and credentials of its own client."""
+    clients = dict.fromkeys(file.lock_file.client for file in loaded if file.lock_file is not None)
+    if runtime.configured is None or runtime.load_configuration is None or not clients:
+        return await _audit_with(runtime.sources_for(options), loaded, options, runtime, report)
+    results = {file.path: FileResult(path=file.path, problems=file.problems) for file in loaded}
+    sources: dict[str, SourceRef] = {}
+    used = UsedConfiguration(settings=options.settings)
+    for client in clients:
+        selected = runtime.select_client(client)
+        specs = _avoid_id_clashes(selected.sources_for(options), sources)
+        files = [file for file in loaded if file.lock_file is not None and file.lock_file.client is client]
+        run = await _audit_with(specs, files, options, selected, report)
+        results |= {file.path: file for file in run.files}
+        sources |= {source.id: source for source in run.sources}
+        used = _merge_configurations(used, run.configuration or UsedConfiguration())
+    return RunResult(
+        sources=tuple(sources.values()), files=tuple(results[file.path] for file in loaded), configuration=used
+    )
+
+
+def _avoid_id_clashes(specs: Sequence[SourceSpec], taken: Mapping[str, SourceRef]) -> tuple[SourceSpec, ...]:
+    """Name a source by its location if the other client has a different source with the same short ID."""
+    pairs = zip(specs, name_sources(specs), strict=True)
+    return tuple(spec if taken.get(ref.id, ref) == ref else replace(spec, id=spec.location) for spec, ref in pairs)
+
+
+def _merge_configurations(first: UsedConfiguration, second: UsedConfiguration) -> UsedConfiguration:
+    return replace(
+        first,
+        files=tuple(dict.fromkeys((*first.files, *second.files))),
+        replaced_hosts=tuple(sorted({*first.replaced_hosts, *second.replaced_hosts})),
+    )
+
+
+async def _audit_with(
+    specs: Sequence[SourceSpec], loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report
+) -> RunResult:
+    """Audit lock files that share one CLI configuration."""
+    by_settings: defaultdict[ClientSettings, list[Loaded]] = defaultdict(list)
+    for each in loaded:
+        if each.lock_file is not None:
+            by_settings[runtime.settings_of(each.lock_file)].append(each)
+    results: dict[str, FileResult] = {}
+    unread = (FileResult(path=each.path, problems=each.problems) for each in loaded)
+    used = runtime.used_configuration(options)
+    evidence = None if runtime.evidence is None else runtime.evidence.recorded
+    if not by_settings:
+        return RunResult(sources=name_sources(specs), files=tuple(unread), configuration=used, evidence=evidence)
+    async with audit_runner(options, runtime, report) as runner:
+        for settings, files in by_settings.items():
+            pairs = [(each.lock_file, each.standards) for each in files if each.lock_file is not None]
+            choice = policy_choice(options.platforms, (standards for _, standards in pairs))
+            made = by_release(await runner.audit(releases_of(pairs), specs=specs, platforms=choice, settings=settings))
+            judging = Judging(settings)
+            earlier = await earlier_audits(runner, pairs, specs=specs, settings=settings)
+            for each, (lock_file, standards) in zip(files, pairs, strict=True):
+                own = policy_choice(options.platforms, [standards])
+                review = reviewed(lock_file, made, settings, own, standards.with_audits(earlier), judging=judging)
+                problems = (*each.problems, *_about(review))
+                results[each.path] = FileResult(path=each.path, review=review, problems=problems)
+    audited = tuple(results.get(file.path, file) for file in unread)
+    return RunResult(sources=name_sources(specs), files=audited, configuration=used, evidence=evidence)
+
+
+def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]:
+    given = tuple(files)
+    told = iter(with_other_providers(each.review for each in given if each.review is not None))
+    return tuple(each if each.review is None else replace(each, review=next(told)) for each in given)
+
+
+def _about(review: Review) -> tuple[FileProblem, ...]:
+    """That nobody vouches for the evidence that answered."""
+    recorded = next((each for each in _evidence_of(review) if not each.vouched), None)
+    if recorded is None:
+        return ()
+    message = f"of what the evidence says, only good signatures of keys that the policy pins count: {recorded.doubt}"
+    code = ProblemCode.EVIDENCE_UNSIGNED
+    return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=HOW_TO_VOUCH),)
+
+
+def _evidence_of(*reviews: Review) -> tuple[RecordedEvidence, ...]:
+    """On what each provider's audit rests, as it is under the policy."""
+    audits = (provider.audit for review in reviews for provider in review.providers)
+    return tuple(audit.recorded for audit in audits if audit is not None and audit.recorded is not None)
+
+
+def _as_judged(evidence: RecordedEvidence | None, reviews: Iterable[Review]) -> RecordedEvidence | None:
+    """The evidence of a run: who vouches for it under the policy, where somebody does for every provider."""
+    judged = _evidence_of(*reviews)
+    return judged[0] if judged and all(each.vouched for each in judged) else evidence
+
+
+def by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:
+    """Audits by what they are of."""
+    return {(audit.address, audit.version): audit for audit in audits}
+
+
+async def earlier_audits(
+    runner: AuditRunner,
+    pairs: Iterable[tuple[LockFile, Standards]],
+    *,
+    specs: Sequence[SourceSpec],
+    settings: ClientSettings,
+) -> tuple[Audit, ...]:
+    """Audits of the versions that were locked before, as far as another is locked now: their documents, no package."""
+    releases = {
+        (before.address, before.version): ReleasePlan(
+            address=before.address, version=before.version, locked=frozenset()
+        )
+        for lock_file, standards in pairs
+        for side in standards.sides
+        for entry in lock_file.providers
+        if (before := side.entry(entry.address)) is not None and before.version != entry.version
+    }
+    if not releases:
+        return ()
+    nothing = PlatformChoice(wanted=frozenset())
+    return await runner.audit(
+        tuple(releases.values()), specs=specs, platforms=nothing, settings=settings, report=ignore
+    )
+
+
+def releases_of(pairs: Iterable[tuple[LockFile, Standards]]) -> tuple[ReleasePlan, ...]:
+    """Every provider version of some lock files once, with all the hashes that should be explained.
+
+    Those are the hashes that any of the files locks for it, and those that a change took out.
+    """
+    locked: dict[LockedRelease, frozenset[Hash]] = {}
+    for lock_file, standards in pairs:
+        for entry in lock_file.entries:
+            release = (entry.address, entry.version)
+            known = locked.get(release, frozenset())
+            locked[release] = known | entry.hash_set | standards.removed(entry)
+    return tuple(
+        ReleasePlan(address=address, version=version, locked=hashes) for (address, version), hashes in locked.items()
+    )
+
+
+def reviewed(
+    lock_file: LockFile,
+    audits: Mapping[LockedRelease, Audit],
+    settings: ClientSettings,
+    choice: PlatformChoice,
+    standards: Standards = NO_STANDARDS,
+    *,
+    judging: Judging | None = None,
+) -> Review:
+    """The review of one lock file whose releases have all been audited; `judging` is shared by those of one run."""
+    judged = judging or Judging(settings)
+    made = ((entry, audits[entry.address, entry.version]) for entry in lock_file.entries)
+    providers = tuple(
+        judged.review(entry, audit, platforms=wanted_platforms(choice, audit), standards=standards)
+        for entry, audit in made
+    )
+    return Review(
+        lock_file=lock_file, settings=settings, platforms=choice.wanted, providers=providers, standards=standards
+    )
+
+
+def audits_of(*reviews: Review) -> dict[LockedRelease, Audit]:
+    """Every audit of some reviews once, in the order of their lock files."""
+    audits = (provider.audit for review in reviews for provider in review.providers)
+    return by_release(audit for audit in audits if audit is not None)

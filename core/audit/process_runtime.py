@@ -1,0 +1,165 @@
+"""Build the runtime of this process from its environment and the Terraform or OpenTofu CLI configuration."""
+
+from __future__ import annotations
+
+import functools
+import os
+import site
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.client_configuration import Configured, ConfiguredOciCredentials
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_history import SeenReleases
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.cache.hcl_tables import Tables
+from lockwarden.core.cache.package_files import FACTS, PACKAGES, make_private
+from lockwarden.core.cache.user_key import KEY_FILE
+from lockwarden.core.cli_config.base_guards import guarded, refuse_source, refuse_user_site
+from lockwarden.core.cli_config.parser.files import ON_DISK
+from lockwarden.core.cli_config.parser.locations import Surroundings, has_opentofu_only_files
+from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.git.untrusted_paths import NO_REACH, Reach
+from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.system.environment import cache_folder, clock, environment, proxies, state_folder
+from lockwarden.core.values.clients import Client
+from lockwarden.core.values.diagnostics import Diagnostic
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.workspace.context_finder import StandardsFinder
+
+if TYPE_CHECKING:
+    from lockwarden.core.cli_config.files_at_base import AtBase
+
+_FOLDERS = frozenset((SourceKind.FILESYSTEM_MIRROR, SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED))
+
+
+def guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
+    """This process's runtime, with the CLI configuration that is found from its folder. It prints nothing.
+
+    With a base, nothing counts that the change in the working trees of `paths` can write: it is taken from the base,
+    passed over, or refused. Raises CliConfigError when a file of the configuration cannot be read: then nobody knows
+    which sources are meant. Raises InputError for what is refused.
+    """
+    paths = tuple(paths) or (".",)
+    reach = Reach.of(paths, recursive=recursive) if options.base else NO_REACH
+    directory = str(Path.cwd())
+    environ = guarded(environment(), directory, reach)
+    if site.ENABLE_USER_SITE:
+        refuse_user_site(site.getusersitepackages(), directory, reach)
+    for each in options.sources:
+        check_source(each, directory, reach)
+    files = _at_base(reach, options.base, environ, directory) if reach.roots else None
+    surroundings = Surroundings.of_process(environ)
+
+    @functools.cache
+    def load_configuration(client: Client) -> Configured:
+        configured = Configured.of(replace(surroundings, client=client), reach, files or ON_DISK)
+        configured.config.checked()
+        if files is not None:
+            configured.oci_credentials.files()  # Reject credential files in the working tree before any request.
+        return configured
+
+    clients: tuple[Client, ...] = (options.client or Client.OPENTOFU,)
+    per_client = options.client is None and has_opentofu_only_files(surroundings, (files or ON_DISK).exists)
+    if per_client:
+        from lockwarden.core.audit.client_selection import detect_clients
+
+        finder = finder_for(options, Runtime(environ=environ, now=clock, cache_folder=None))
+        clients = detect_clients(paths, finder, base=options.base, recursive=recursive)
+    configurations = [load_configuration(client) for client in clients]
+    diagnostics = (diagnostic for configured in configurations for diagnostic in configured.config.diagnostics)
+    runtime = replace(
+        own_runtime(environ, configurations[0]),
+        load_configuration=load_configuration if per_client else None,
+        reach=reach,
+        diagnostics=tuple(dict.fromkeys(diagnostics)),
+        notes=tuple(dict.fromkeys(note for configured in configurations for note in _notes(configured, files))),
+    )
+    return _without_cache_in_reach(runtime, directory)
+
+
+def _at_base(reach: Reach, base: str, environ: Mapping[str, str], directory: str) -> AtBase:
+    from lockwarden.core.cli_config.files_at_base import AtBase
+
+    return AtBase(reach=reach, base=base, environ=environ, directory=directory)
+
+
+def own_runtime(environ: Mapping[str, str], configured: Configured) -> Runtime:
+    """This process's own clock, proxies and folders, with an environment and a CLI configuration."""
+    return Runtime(
+        environ=environ,
+        now=clock,
+        cache_folder=cache_folder(),
+        state_folder=state_folder(),
+        proxies=proxies,
+        oci_credentials=ConfiguredOciCredentials(configured),
+        configured=configured,
+    )
+
+
+def check_source(source: SourceSpec, directory: str | Path, reach: Reach) -> None:
+    """Raises InputError for a folder that the change under review can write."""
+    if source.kind in _FOLDERS:
+        refuse_source(source.location, directory, reach)
+
+
+def finder_for(options: AuditOptions, runtime: Runtime) -> StandardsFinder:
+    """What finds policy, approvals and base of lock files here."""
+    return StandardsFinder(
+        environ=runtime.environ,
+        directory=Path.cwd(),
+        now=runtime.now,
+        second_reader=runtime.second_reader,
+        policy=options.policy,
+        client=options.client,
+        seen=SeenReleases.of_run(options, runtime),
+    )
+
+
+def _notes(configured: Configured, files: AtBase | None) -> Iterator[str]:
+    yield from () if files is None else files.changed
+    for path in configured.passed_over:
+        yield f"the mirror {path} is not asked: it lies in the working tree, which the change under review can write"
+
+
+def _without_cache_in_reach(runtime: Runtime, directory: str) -> Runtime:
+    """The runtime, without its cache where the change under review could write there."""
+    folders = (runtime.cache_folder, runtime.state_folder)
+    in_reach = [each for each in folders if each is not None and runtime.reach.entered(each, directory) is not None]
+    if not in_reach:
+        return runtime
+    # Facts of earlier runs, and the key that seals them: whoever writes both can write any fact.
+    note = f"{in_reach[0]} lies in the working tree, so nothing is kept there"
+    return replace(runtime, cache_folder=None, state_folder=None, notes=(*runtime.notes, note))
+
+
+def prepare_cache(runtime: Runtime, options: AuditOptions, warn: Callable[[Diagnostic], None]) -> Runtime:
+    """Create the cache directories. If they are unusable, call `warn` and return a runtime without a cache."""
+    cache, state = runtime.cache_folder, runtime.state_folder
+    if cache is not None and options.keep_cache and (why := _unusable(cache)):
+        warn(
+            Diagnostic(
+                message=f"the cache {cache} cannot be used: {why}",
+                hint="it goes on without one; XDG_CACHE_HOME names a folder for it",
+                severity=Severity.WARNING,
+            )
+        )
+        cache = None
+    if cache is not None and state is not None:
+        runtime = replace(runtime, second_reader=SecondReader(Tables(folder=cache, key_file=state / KEY_FILE).parser))
+    return replace(runtime, cache_folder=cache)
+
+
+def _unusable(cache: Path) -> str:
+    for folder in (cache / PACKAGES, cache / FACTS):
+        try:
+            make_private(folder)
+        except OSError as error:
+            return f"{folder.name}: {error.strerror or 'it cannot be made'}"
+        if not os.access(folder, os.W_OK):
+            return f"{folder.name}: it cannot be written to"
+    return ""

@@ -1,0 +1,1 @@
+"""Audit a registry's metadata and add missing hashes to it."""

@@ -1,0 +1,1 @@
+"""Distribute package downloads over a Dask cluster."""

@@ -1,0 +1,1 @@
+"""The on-disk cache of packages, package metadata and releases."""

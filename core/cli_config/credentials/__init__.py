@@ -1,0 +1,1 @@
+"""Look up registry tokens and OCI credentials."""

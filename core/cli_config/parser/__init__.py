@@ -1,0 +1,1 @@
+"""Locate and parse Terraform and OpenTofu CLI configuration files."""

@@ -1,0 +1,1 @@
+"""The steps of each top-level operation, shared by the CLI and the public API."""

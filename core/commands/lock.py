@@ -1,0 +1,200 @@
+"""The steps of `lock`: audit the lock files, choose the hashes to add, and write them."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.audit.batch import LockedRelease, audit_files, audits_of, by_release, releases_of, reviewed
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.requested_platforms import NotLocked, named_ones, not_locked, policy_choice
+from lockwarden.core.audit.runner import audit_runner
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.evidence.events import Report, ignore
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.read import parse
+from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.review.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.exit_codes import ExitCode, code_after_locking
+from lockwarden.core.review.misplaced_hashes import with_other_providers
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.hashes import H1, ZH, Hash
+from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.core.workspace.files.client_lock_files import as_client_reads, read_for_client
+from lockwarden.core.workspace.files.lock_file_saving import save
+from lockwarden.core.workspace.lock_files import Loaded
+
+
+class LockUpdate(Struct, frozen=True, kw_only=True):
+    """A change to one lock file."""
+
+    review: Review
+    """The review of the original file, with the additions as its decisions."""
+    content: bytes
+    """The updated file."""
+
+
+class LockedFile(Struct, frozen=True, kw_only=True):
+    """The outcome for one lock file."""
+
+    result: FileResult
+    """The audit result after the update."""
+    update: LockUpdate | None = None
+    """None if there was nothing to add, or the file could not be read or written."""
+    written: bool = False
+    write_error: FileProblem | None = None
+    missing: tuple[NotLocked, ...] = ()
+    """Requested platforms that are still not locked."""
+
+    @property
+    def added(self) -> Mapping[ProviderAddress, frozenset[Hash]]:
+        """The hashes that were added, or that a dry run would add."""
+        changes = self.update.review.changes.items() if self.update else ()
+        return {address: change.add for address, change in changes}
+
+    @property
+    def refused(self) -> bool:
+        """Whether a package was left unlocked because its hashes are restricted."""
+        providers = self.result.review.providers if self.result.review else ()
+        return any(
+            problem.code == ProblemCode.HASHES_WITHHELD for provider in providers for problem in provider.problems
+        )
+
+
+class LockResult(Struct, frozen=True, kw_only=True):
+    """The outcome of `add_hashes`."""
+
+    run: RunResult
+    """The audit result of all files after the update."""
+    files: tuple[LockedFile, ...]
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """The exit code of `check` for the updated files, but never 0 if a platform could not be locked."""
+        return code_after_locking(self.run.exit_code, lacking=any(file.missing or file.refused for file in self.files))
+
+
+async def add_hashes(
+    loaded: Sequence[Loaded],
+    options: AuditOptions,
+    runtime: Runtime,
+    report: Report = ignore,
+    *,
+    dry_run: bool = False,
+    accept_unmatched_mirror: bool = False,
+) -> LockResult:
+    """Audit the lock files and add the hashes that are safe to add. Never remove a hash.
+
+    `accept_unmatched_mirror` also accepts mirror packages that match no locked hash. It does not override the policy.
+    A file that cannot be written does not stop the others. Raises ToolError if a required program is missing.
+    """
+    # The requested platforms limit what is added. Existing hashes are verified whatever their platform.
+    verifying = replace(options, platforms=replace(options.platforms, explain=True))
+    run = await audit_files(loaded, verifying, runtime, report)
+    audits = await _complete_audits([file.review for file in run.files if file.review], verifying, runtime, report)
+    files = []
+    written_paths: set[str] = set()
+    for result in run.files:
+        if result.review is None:
+            files.append(LockedFile(result=result))
+            continue
+        review = _review_again(result.review, result.review.lock_file, options, audits[result.review.settings])
+        real_path = os.path.realpath(review.lock_file.path)  # Directories can share a lock file through a symlink.
+        if real_path not in written_paths:
+            review = _choose_hashes(review, accept_unmatched_mirror=accept_unmatched_mirror)
+        file = _update_file(result, review, options, runtime, dry_run=dry_run)
+        files.append(file)
+        if file.written:
+            written_paths.add(real_path)
+    return LockResult(run=replace(run, files=tuple(file.result for file in files)), files=tuple(files))
+
+
+async def _complete_audits(
+    reviews: Sequence[Review], options: AuditOptions, runtime: Runtime, report: Report
+) -> dict[ClientSettings, dict[LockedRelease, Audit]]:
+    """Return the audits, repeated for all platforms where the choice of hashes depends on more packages."""
+    audits = {}
+    for settings in dict.fromkeys(review.settings for review in reviews):
+        group = [review for review in reviews if review.settings == settings]
+        audits[settings] = audits_of(*group)
+        incomplete = {
+            (provider.address, provider.entry.version)
+            for review in group
+            for provider in review.providers
+            if _needs_all_platforms(provider)
+        }
+        if incomplete:
+            plans = releases_of((review.lock_file, review.standards) for review in group)
+            releases = [plan for plan in plans if (plan.address, plan.version) in incomplete]
+            choice = replace(policy_choice(options.platforms, (review.standards for review in group)), every=True)
+            async with audit_runner(options, runtime, report) as runner:
+                specs = runtime.sources_for(options)
+                audits[settings] |= by_release(
+                    await runner.audit(releases, specs=specs, platforms=choice, settings=settings)
+                )
+    return audits
+
+
+def _needs_all_platforms(provider: ProviderReview) -> bool:
+    """Return whether an `h1` would be added unverified, or another mirror package could match a locked `zh`."""
+    if any(row.hash.scheme == H1 and not row.computed for row, _ in provider.suggested):
+        return True
+    unmatched_zh = any(row.locked and row.hash.scheme == ZH and not row.computed for row in provider.rows)
+    return unmatched_zh and any(row.needs_consent for row in provider.rows)
+
+
+def _choose_hashes(review: Review, *, accept_unmatched_mirror: bool) -> Review:
+    chosen = list(review.suggested(review.providers))
+    if accept_unmatched_mirror:
+        chosen += [
+            (HashKey.of(provider.address, row.hash), Decision.ADD)
+            for provider in review.providers
+            for row in provider.rows
+            if row.needs_consent
+        ]
+    return review.with_decisions(Decisions().decide(chosen))
+
+
+def _update_file(
+    result: FileResult, review: Review, options: AuditOptions, runtime: Runtime, *, dry_run: bool
+) -> LockedFile:
+    path, reader, client = review.lock_file.path, runtime.second_reader, options.client
+    try:
+        update = LockUpdate(review=review, content=review.next_lock_file(reader)) if review.changes else None
+        if update and dry_run:
+            parsed = parse(update.content, path=path, second_reader=reader, client=client)
+            lock_file = as_client_reads(parsed, reader, client=client)
+        else:
+            if update:
+                save(Path(path), update.content, expected=review.lock_file.data)
+            lock_file = read_for_client(Path(path), reader, client=client)
+    except LockwardenError as error:
+        problem = FileProblem(
+            code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint
+        )
+        return LockedFile(result=replace(result, problems=(*result.problems, problem)), write_error=problem)
+    (updated,) = with_other_providers([_review_again(review, lock_file, options, audits_of(review))])
+    return LockedFile(
+        result=replace(result, review=updated),
+        update=update,
+        written=update is not None and not dry_run,
+        missing=tuple(not_locked(updated, named_ones(options.platforms, current_platform()))),
+    )
+
+
+def _review_again(
+    review: Review, lock_file: LockFile, options: AuditOptions, audits: Mapping[LockedRelease, Audit]
+) -> Review:
+    choice = policy_choice(options.platforms, [review.standards])
+    return reviewed(lock_file, audits, review.settings, choice, review.standards)

@@ -1,0 +1,1 @@
+"""Compare provider releases between registries and over time."""

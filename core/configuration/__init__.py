@@ -1,1 +1,0 @@
-"""Reads of a configuration which providers it requires, and which modules it calls."""

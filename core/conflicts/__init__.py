@@ -1,0 +1,1 @@
+"""Resolve merge conflicts in lock files."""

@@ -1,1 +1,0 @@
-"""Plans and runs audits, and puts together what they need."""

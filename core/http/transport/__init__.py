@@ -1,0 +1,1 @@
+"""Connections, proxies, DNS and TLS."""

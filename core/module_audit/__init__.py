@@ -1,0 +1,1 @@
+"""Resolve, download, compare and lock modules. The rules are in `core.modules`."""

@@ -1,0 +1,1 @@
+"""Download module packages from Git, module registries and OCI registries."""

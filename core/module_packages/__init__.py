@@ -1,1 +1,0 @@
-"""Packages of modules: what a source leads to today, checked on the way, and put where a client would have it."""

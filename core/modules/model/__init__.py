@@ -1,0 +1,1 @@
+"""Module calls, sources and the module lock."""

@@ -1,0 +1,1 @@
+"""Rules for reviewing, accepting and pinning modules."""

@@ -1,0 +1,1 @@
+"""Reports that cover many repositories."""

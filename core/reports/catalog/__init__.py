@@ -1,0 +1,1 @@
+"""Descriptions of all problem codes."""

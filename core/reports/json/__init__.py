@@ -1,0 +1,1 @@
+"""The JSON reports. Their field names and values are a public contract."""

@@ -1,1 +1,0 @@
-"""The meanings of problem codes, by subject."""

@@ -1,0 +1,1 @@
+"""Run results and findings, independent of the output format."""

@@ -1,0 +1,48 @@
+"""What a source was not asked or did not answer, in words."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Iterable, Iterator
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceAnswer
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.reasons import Reason
+
+_SILENT: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
+
+
+class OpenRequest(Struct, frozen=True):
+    """A request that failed or was not sent."""
+
+    key: Hashable
+    """Equal for requests to the same source and platform that have the same outcome and cause."""
+    text: str
+
+
+def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozenset[Cause]:
+    """Return the causes of the items that have one."""
+    return frozenset(item.cause for item in items if item.cause is not None)
+
+
+def unanswered(provider: ProviderReview, *, told: Collection[Cause] | None = None) -> Iterator[OpenRequest]:
+    """Yield the open requests, except those with a cause in `told` (by default, those of the provider's problems)."""
+    told = collect_causes(provider.problems) if told is None else told
+    for answer in () if provider.audit is None else provider.audit.source_answers:
+        yield from _of_source(answer, told)
+
+
+def _of_source(answer: SourceAnswer, told: Collection[Cause]) -> Iterator[OpenRequest]:
+    source = answer.source.id
+    results: tuple[SourceAnswer | PackageFacts, ...] = (answer, *answer.packages)
+    for result in results:
+        if result.outcome in _SILENT and result.cause not in told:
+            platform = result.platform if isinstance(result, PackageFacts) else None
+            name = source if platform is None else f"{source}, package of {platform}"
+            detail = f": {result.detail}" if result.detail else ""
+            yield OpenRequest(
+                (source, platform, result.outcome, result.cause), f"{name}: {result.outcome.label}{detail}"
+            )

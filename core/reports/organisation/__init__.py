@@ -1,1 +1,0 @@
-"""What an organisation's repositories lock, as one report in every form."""

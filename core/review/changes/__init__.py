@@ -1,0 +1,1 @@
+"""Classify changes between a lock file and its base revision."""

@@ -1,0 +1,94 @@
+"""The classes that a change of an entry can fall into, and what is known when it is put into them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+import msgspec
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.changes.other_versions import LockedElsewhere
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+
+class ChangeKind(LabelledEnum):
+    """The classes of changes, by weight."""
+
+    HASHES_SWAPPED = "hashes swapped", "hashes swapped"
+    PROTECTION_REMOVED = "protection removed", "protection removed"
+    VERSION_DOWN = "version down", "version down"
+    NEW_SIGNER = "new signer", "new signer"
+    NEW_PROVIDER = "new provider", "new provider"
+    NEAR_NAME = "near name", "near name"
+    REGISTRY_MOVED = "registry moved", "registry moved"
+    UPGRADE = "version up", "version up"
+    PLATFORMS_ADDED = "platforms added", "platforms added"
+    HASHES_ADDED = "hashes added", "hashes added"
+    HASHES_REMOVED = "hashes removed", "hashes removed"
+    CONSTRAINTS_CHANGED = "constraints changed", "constraints changed"
+
+    @property
+    def weight(self) -> int:
+        """Its place, from 0, the heaviest."""
+        return list(ChangeKind).index(self)
+
+    @property
+    def code(self) -> ProblemCode:
+        """The problem code for this kind of change."""
+        return _CODES[self]
+
+
+_CODES: Final = {
+    ChangeKind.HASHES_SWAPPED: ProblemCode.CHANGE_HASHES_SWAPPED,
+    ChangeKind.PROTECTION_REMOVED: ProblemCode.CHANGE_PROTECTION_REMOVED,
+    ChangeKind.VERSION_DOWN: ProblemCode.CHANGE_VERSION_DOWN,
+    ChangeKind.NEW_SIGNER: ProblemCode.CHANGE_NEW_SIGNER,
+    ChangeKind.NEW_PROVIDER: ProblemCode.CHANGE_NEW_PROVIDER,
+    ChangeKind.NEAR_NAME: ProblemCode.CHANGE_NEAR_NAME,
+    ChangeKind.REGISTRY_MOVED: ProblemCode.CHANGE_REGISTRY_MOVED,
+    ChangeKind.UPGRADE: ProblemCode.CHANGE_VERSION_UP,
+    ChangeKind.PLATFORMS_ADDED: ProblemCode.CHANGE_PLATFORMS_ADDED,
+    ChangeKind.HASHES_ADDED: ProblemCode.CHANGE_HASHES_ADDED,
+    ChangeKind.HASHES_REMOVED: ProblemCode.CHANGE_HASHES_REMOVED,
+    ChangeKind.CONSTRAINTS_CHANGED: ProblemCode.CHANGE_CONSTRAINTS_CHANGED,
+}
+
+
+class Change(Struct, frozen=True, kw_only=True):
+    """One thing that a change of an entry does."""
+
+    kind: ChangeKind
+    severity: Severity
+    message: str
+    hint: str = ""
+
+    @property
+    def order(self) -> tuple[int, int]:
+        """By the weight of its class, and within one class by what objects."""
+        return (self.kind.weight, list(Severity).index(self.severity))
+
+    @property
+    def problem(self) -> Problem:
+        """The change as a problem of the entry."""
+        return Problem(code=self.kind.code, severity=self.severity, message=self.message, hint=self.hint)
+
+
+class ChangeContext(Struct, frozen=True, kw_only=True):
+    """What is known beside the change itself."""
+
+    side: BaseSide
+    evidence: Evidence | None
+    """Of the version that is locked now; None while its audit has not ended."""
+    pinned: frozenset[str] = frozenset()
+    """Fingerprints that the policy trusts for the provider."""
+    before: frozenset[Hash] = frozenset()
+    """What the base's history locked for the version that is locked now."""
+    others: Mapping[Hash, LockedElsewhere] = msgspec.field(default_factory=dict)
+    """The hashes that went and that the base's history had for another version before."""

@@ -1,0 +1,1 @@
+"""Apply the user's decisions to a lock file."""

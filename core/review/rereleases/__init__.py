@@ -1,0 +1,1 @@
+"""Describe releases that were replaced at the same version."""

@@ -1,0 +1,1 @@
+"""Summarise signing keys and propose policy pins."""

@@ -1,0 +1,1 @@
+"""Signature schemes other than OpenPGP."""

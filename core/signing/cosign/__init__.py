@@ -1,0 +1,1 @@
+"""Parse and verify cosign signatures on OCI indexes."""

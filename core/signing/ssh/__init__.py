@@ -1,0 +1,1 @@
+"""Parse and verify SSH, minisign and signify signatures."""

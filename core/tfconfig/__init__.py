@@ -1,0 +1,1 @@
+"""Read provider requirements and module calls from a Terraform configuration."""

@@ -1,0 +1,1 @@
+"""Read lock files, policies and approvals at the base revision."""

@@ -1,0 +1,1 @@
+"""Read and write lock files, policies and approvals in the working tree."""

@@ -1,0 +1,171 @@
+"""What a command loads, read from a fresh interpreter: what it does not need would only cost time."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from collections.abc import Callable
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+from servers.installed import PATIENCE
+
+LOCK_FILE = '\nprovider "example.test/acme/widget" {\n  version = "1.0.0"\n}\n'
+HEAVY = (
+    "asyncio",
+    "cryptography",
+    "gnupg",
+    "hcl2",
+    "httpcore",
+    "httpx",
+    "isal",
+    "lark",
+    "msgspec",
+    "pygments",
+    "regex",
+)
+SCREEN = ("rich", "textual")
+CODE = (
+    "import sys; from lockwarden.cli.main import main\n"
+    "for words in sys.argv[1:]: sys.argv[1:] = words.split(); main()\n"
+    "names = [name for name, module in sys.modules.items() if module]\n"
+    "own = [name for name in names if name.startswith('lockwarden.')]\n"
+    "print('loaded', *{name.partition('.')[0] for name in names}, *own)"
+)
+OF_OTHER_COMMANDS = {
+    f"lockwarden.cli.{name}"
+    for name in (
+        "commands.bundle",
+        "config.command",
+        "commands.hash",
+        "commands.lock",
+        "modules.command",
+        "registry.backfill",
+        "interactive.review",
+    )
+}
+OPENING = (
+    "import sys, lockwarden.cli.shared.appearance, lockwarden.cli.interactive.review, "
+    "lockwarden.cli.interactive.review_setup, lockwarden.tui.app; "
+)
+OF_OTHER_SCREENS = {
+    f"lockwarden.{each}"
+    for each in (
+        "cli.commands.check",
+        "core.conflicts.loading",
+        "core.workspace.removed_lock_files",
+        "core.module_audit.trees",
+        "core.audit.network",
+        "tui.modules.controller",
+        "tui.launchers",
+        "tui.conflicts.controller",
+        "tui.files.screen",
+        "tui.modules.screen",
+        "tui.sources.screen",
+        "tui.policy_controller",
+    )
+}
+UNUSED = {
+    f"lockwarden.core.{each}"
+    for each in (
+        "approvals.read",
+        "archives.inspection",
+        "archives.streams",
+        "bundles",
+        "cli_config.credentials.docker_files",
+        "cli_config.credentials.helper_programs",
+        "cli_config.parser.json_grammar",
+        "cli_config.parser.methods",
+        "cli_config.credentials.oci_credentials",
+        "tfconfig",
+        "signing.ssh.ssh_signature",
+        "workspace.baseline.policies",
+        "workspace.files.tracked_lock_files",
+        "git.executable",
+        "git.repository",
+        "http.downloads",
+        "http.package_streams",
+        "lockfile.edit",
+        "module_audit",
+        "modules",
+        "oci",
+        "signing.cosign",
+        "policy.read",
+        "registry_metadata",
+        "reports.text.hash_table",
+        "reports.model.json_values",
+        "reports.text.wrapping",
+        "reports.model.module_findings",
+        "modules.rules.review",
+        "approvals.signed_approvals",
+        "sources.local",
+        "sources.network_mirror",
+        "sources.oci_mirror",
+    )
+}
+"""What only a base, a repository, a policy, a mirror, a package that comes, or another form of the report needs."""
+
+
+@pytest.fixture
+def loaded(program_environment: Callable[..., dict[str, str]], tmp_path: Path) -> Callable[..., set[str]]:
+    """Runs commands in a folder with a lock file in the clients' form; the libraries and own modules that they load."""
+    (tmp_path / ".terraform.lock.hcl").write_text(LOCK_FILE, encoding="utf-8")
+
+    def run(*commands: str) -> set[str]:
+        done = subprocess.run(
+            [sys.executable, "-c", CODE, *commands],
+            cwd=tmp_path,
+            env=program_environment(),
+            capture_output=True,
+            text=True,
+            timeout=PATIENCE,
+        )
+        assert done.returncode == 0, done.stderr
+        return set(done.stdout.splitlines()[-1].split()[1:])
+
+    return run
+
+
+def test_telling_about_itself_loads_nothing_heavy(loaded: Callable[..., set[str]]) -> None:
+    found = loaded("--version", "--help", "check --help", "cache --help")
+    assert "click" in found
+    assert found & {*HEAVY, *SCREEN, "ssl"} == set()
+
+
+def test_an_offline_check_loads_no_client_no_grammar_and_no_screen(loaded: Callable[..., set[str]]) -> None:
+    found = loaded("check --offline .")
+    assert "asyncio" in found
+    assert found & {"gnupg", "hcl2", "httpcore", "httpx", "lark", "regex", *SCREEN, "pygments"} == set()
+
+
+def test_a_check_that_asks_servers_loads_no_screen_and_no_part_that_it_does_not_use(
+    loaded: Callable[..., set[str]],
+) -> None:
+    found = loaded("check .")
+    assert "httpx" in found
+    assert found & {"hcl2", "lark", *SCREEN, "pygments", "difflib", "zipfile"} == set()
+    assert "lockwarden.core.sources.registry.client" in found
+    assert {each for each in UNUSED | OF_OTHER_COMMANDS if find_spec(each) is None} == set()
+    assert found & (UNUSED | OF_OTHER_COMMANDS) == set()
+
+
+def test_a_review_opens_without_the_network_and_without_what_its_other_screens_need() -> None:
+    done = subprocess.run(
+        [sys.executable, "-c", f"{OPENING}print(*sys.modules)"], capture_output=True, text=True, timeout=PATIENCE
+    )
+    assert done.returncode == 0, done.stderr
+    found = set(done.stdout.split())
+    assert "lockwarden.tui.review.screen" in found
+    assert {each for each in OF_OTHER_SCREENS if find_spec(each) is None} == set()
+    assert found & {"gnupg", "hcl2", "httpcore", "httpx", "lark", *OF_OTHER_SCREENS} == set()
+
+
+def test_what_goes_with_the_process_is_not_searched_for_garbage() -> None:
+    code = (
+        "import atexit, gc, sys; from lockwarden.cli.start import main\n"
+        "atexit.register(lambda: print(gc.isenabled(), len(gc.get_objects()) < gc.get_freeze_count()))\n"
+        "sys.argv[1:] = ['--version']; sys.exit(main())"
+    )
+    ended = subprocess.run([sys.executable, "-I", "-c", code], capture_output=True, text=True, check=True)
+    assert ended.stdout.splitlines()[-1] == "False True"

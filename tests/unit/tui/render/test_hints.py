@@ -1,0 +1,191 @@
+"""No word of the command line is advice on the screen: it names the key that does it."""
+
+from __future__ import annotations
+
+import ast
+import json
+import re
+from collections.abc import Iterable, Iterator
+from contextvars import copy_context
+from copy import deepcopy
+from functools import cache
+from pathlib import Path
+from typing import Final
+
+import msgspec
+import pytest
+from builders.audits import ADDRESS, VERSION, h1, zh
+from builders.reviews import review
+from msgspec.structs import replace
+from textual.content import Content
+
+from lockwarden.cli.main import lockwarden
+from lockwarden.core.bundles.model import ErrorRecord
+from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.reports.model.json_text import json_text
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
+from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
+from lockwarden.core.values.hints import Action, Hint, join_hints
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+from lockwarden.tui.keymap import BY_NAME
+from lockwarden.tui.render.hint_templates import TEMPLATES
+from lockwarden.tui.render.hints import KEYS, on_screen, use_keys, with_keys
+from lockwarden.tui.render.prose import advice
+from lockwarden.tui.render.reasons import problems, reasons
+from lockwarden.tui.render.review import render_placeholder
+from lockwarden.tui.render.text import lines
+from lockwarden.tui.state.placeholders import unreadable
+
+ROOT: Final = Path(__file__).parents[4]
+OPTIONS: Final = "|".join(
+    sorted(
+        option
+        for option in {opt for command in lockwarden.commands.values() for each in command.params for opt in each.opts}
+        if option.startswith("--")
+    )
+)
+COMMAND_LINE: Final = re.compile(
+    rf"(?<![\w-])(?:{OPTIONS})(?![\w=-])|\blockwarden (?:{'|'.join(lockwarden.commands)})\b"
+)
+"""An option of ours, or a command."""
+MAY_ADVISE: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(")
+"""What stands in every file that has such a sentence, however its sentences are put together; others are not parsed."""
+NOT_ON_THE_SCREEN: Final = (
+    "core/audit/options.py",  # what is wrong with an option is told where it was written
+    "core/registry_metadata/",  # of `registry`
+    "core/http/rate_limits.py",
+    "core/bundles/",  # what is wrong with evidence ends the command before there is a screen
+    "core/audit/evidence_files.py",
+    "core/audit/evidence_replay.py",
+    "core/audit/attestation_files.py",
+    "core/organisation/",  # of `organisation`
+    "core/backfill/",  # of `registry`
+    "core/workspace/files/policy_files.py",
+    "core/audit/user_settings.py",  # what is wrong there ends the command before there is a screen
+    "core/reports/",
+    "core/git/",  # options of git
+    "core/signatures/gpg.py",  # options of gpg
+    "core/signatures/ssh_signing.py",  # of `approve-sign`
+    "core/workspace/files/approvals_signing.py",  # of `approve-sign`
+    "core/module_audit/fetch/git_packages.py",  # options of git
+    "core/modules/rules/review.py",  # of `check --modules`
+)
+
+
+OTHER_COMMAND: Final = re.compile(r"`(?:gpg|git) [^`]*")
+NAMED_IN_MESSAGES: Final = frozenset({"--offline", "--client"})
+"""Options that a message may name as the reason for a result."""
+
+
+@cache
+def parse_sources(package: str) -> dict[str, ast.Module]:
+    """Parse the files of a package that may contain a hint."""
+    sources = {path.relative_to(ROOT).as_posix(): path.read_text("utf-8") for path in (ROOT / package).rglob("*.py")}
+    return {name: ast.parse(source) for name, source in sources.items() if MAY_ADVISE.search(source)}
+
+
+def is_hint(node: ast.AST) -> bool:
+    return isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "Hint"
+
+
+def find_cli_terms(node: ast.AST, allowed: frozenset[str] = frozenset()) -> Iterator[str]:
+    """Yield the options and commands that occur outside of docstrings and `Hint` calls."""
+    if is_hint(node) or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):
+        return
+    if isinstance(node, ast.keyword) and node.arg == "hint":
+        allowed = frozenset()
+    if isinstance(node, ast.Constant) and isinstance(node.value, str):
+        yield from set(COMMAND_LINE.findall(OTHER_COMMAND.sub("", node.value))) - allowed
+    for child in ast.iter_child_nodes(node):
+        yield from find_cli_terms(child, allowed)
+
+
+def test_tui_text_names_no_cli_option() -> None:
+    for name, tree in parse_sources("tui").items():
+        assert name == "tui/render/hint_templates.py" or not list(find_cli_terms(tree)), name
+
+
+def test_hints_that_name_a_cli_option_have_an_action() -> None:
+    assert list(find_cli_terms(ast.parse('fail(hint="omit --offline")'), NAMED_IN_MESSAGES)) == ["--offline"]
+    for name, tree in parse_sources("core").items():
+        assert name.startswith(NOT_ON_THE_SCREEN) or not list(find_cli_terms(tree, NAMED_IN_MESSAGES)), name
+
+
+def test_every_hint_renders_without_its_cli_text() -> None:
+    used = set()
+    for tree in (*parse_sources("core").values(), *parse_sources("cli").values()):
+        for node in ast.walk(tree):
+            if isinstance(node, ast.Call) and is_hint(node) and len(node.args) == 2:
+                action = Action[ast.unparse(node.args[1]).removeprefix("Action.")]
+                arguments = {str(keyword.arg): f"<{keyword.arg}>" for keyword in node.keywords}
+                rendered = on_screen(Hint("CLI TEXT", action, **arguments))
+                assert not re.search("CLI TEXT|⟨", rendered), action
+                assert all(value in rendered for value in arguments.values()), action
+                used.add(action)
+    assert used == set(Action) == set(TEMPLATES)
+
+
+def test_plain_text_is_never_rewritten() -> None:
+    text = "the server says: give it more time with --timeout ⟨write⟩"
+    assert on_screen(text) == on_screen(Hint(text)) == text
+
+
+def test_arguments_are_not_expanded() -> None:
+    assert "⟨write⟩{name}" in on_screen(Hint("text", Action.UNSET_VARIABLE, name="⟨write⟩{name}"))
+
+
+HINT: Final = Hint("give it more time with --timeout", Action.RAISE_TIMEOUT)
+
+
+def test_action_survives_concatenation_and_copying() -> None:
+    joined = join_hints(["first", "", "(" + HINT + ")", "first"])
+    assert joined == f"first; ({HINT})"
+    assert on_screen(joined) == on_screen(deepcopy(joined)) == f"first; ({on_screen(HINT)})"
+
+
+def test_hint_is_serialised_as_cli_text() -> None:
+    assert json.loads(json_text({"hint": HINT})) == {"hint": "give it more time with --timeout"}
+    error = NoAnswerError("timeout", stage=Stage.PACKAGE, hint=HINT)
+    assert json.loads(msgspec.json.encode(ErrorRecord.of(error, error.message, error.hint)))["hint"] == HINT
+    with pytest.raises(TypeError):
+        json_text({"hint": object()})
+
+
+def told_by_a_problem() -> Iterable[Content]:
+    problem = Problem(code=ProblemCode.AUDIT_OUT_OF_TIME, severity=Severity.WARNING, message=HINT, hint=HINT)
+    made = review([h1("a")], Audit(address=ADDRESS, version=VERSION, source_answers=(), problems=(problem,)))
+    return problems(made.providers[0], 200)
+
+
+def told_by_a_reason() -> Iterable[Content]:
+    (row,) = review([zh("a")]).providers[0].rows
+    return reasons(replace(row, reasons=(Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=HINT),)), 200, whole=True)
+
+
+def told_in_the_place_of_a_review() -> Iterable[Content]:
+    return [render_placeholder(unreadable(InputError(HINT, hint=HINT)), 200)]
+
+
+@pytest.mark.parametrize(
+    "tell",
+    [told_by_a_problem, told_by_a_reason, told_in_the_place_of_a_review, lambda: advice(HINT, 200)],
+)
+def test_wherever_it_is_shown_it_names_the_key(tell: object) -> None:
+    assert callable(tell)
+    shown = lines(*tell()).plain
+    assert on_screen(HINT) in shown
+    assert HINT not in shown
+
+
+@pytest.mark.parametrize(("binding", "key"), [("ctrl+r, f5", "^r"), ("plus", "+"), ("backslash", "\\"), ("{", "{")])
+def test_hints_name_the_configured_key(binding: str, key: str) -> None:
+    context = copy_context()
+    context.run(use_keys, {"review.ask_again": binding})
+    assert context.run(on_screen, HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", key)
+    assert context.run(with_keys, "⟨sources⟩ ⟨no key⟩") == "s ⟨no key⟩"
+    assert on_screen(HINT) == TEMPLATES[Action.RAISE_TIMEOUT].replace("⟨ask again⟩", "r")
+
+
+def test_the_keys_that_advice_names_are_those_of_the_bindings() -> None:
+    assert {name: BY_NAME[name].key for name, _ in KEYS.values()} == dict(KEYS.values())

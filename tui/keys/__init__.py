@@ -1,0 +1,1 @@
+"""The signing keys screen."""

@@ -1,0 +1,1 @@
+"""The review screen for one lock file."""
