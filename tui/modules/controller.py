@@ -19,7 +19,7 @@ from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.reports.model.diffs import difference, difference_of_files
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.modules.package_diffs import package_difference, package_notes
+from lockwarden.tui.modules.render import package_difference, package_notes
 from lockwarden.tui.render.hints import with_keys
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import CHANGED_MEANWHILE, FileDiffScreen

@@ -18,7 +18,9 @@ from lockwarden.core.modules.rules.acceptance import why_not_accepted
 from lockwarden.core.modules.rules.findings import findings_of
 from lockwarden.core.modules.rules.pin_plan import why_not_pinned
 from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.reports.model.diffs import DiffLine, Sign
 from lockwarden.core.reports.model.module_lines import GLYPHS, call_name
+from lockwarden.core.review.package_diff import FileDiff, PackageDiff
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.severity import Severity
@@ -28,6 +30,42 @@ from lockwarden.tui.render.prose import QUIET, advice, hanging, heading, labelle
 from lockwarden.tui.render.styles import TONES, WAITING, Hue, Look, glyph
 from lockwarden.tui.render.text import lines, plain, shorten, shorten_start, spaced
 from lockwarden.tui.state.modules import ModulesState
+
+_SIGNS = {each.value: each for each in (Sign.SAME, Sign.ADDED, Sign.REMOVED)}
+
+
+def package_difference(diff: PackageDiff) -> tuple[DiffLine, ...]:
+    """Every file that differs, with its lines, or why they are not shown and its digests."""
+    return tuple(line for file in diff.files for line in _of_file(file))
+
+
+def _of_file(file: FileDiff) -> Iterator[DiffLine]:
+    sizes = [str(each.size) for each in (file.before, file.after) if each is not None and each.size is not None]
+    told = f", {' → '.join(sizes)} bytes" if sizes else ""
+    yield DiffLine(Sign.FILE, f"{file.change.label}: {file.path}{told}")
+    for line in file.lines:
+        if line.startswith("@"):
+            yield DiffLine(Sign.PLACE, line)
+        else:
+            yield DiffLine(_SIGNS.get(line[:1], Sign.SAME), line[1:])
+    if file.not_shown:
+        yield DiffLine(Sign.PLACE, f"… {file.not_shown}")
+        if file.before is not None:
+            yield DiffLine(Sign.REMOVED, f"sha256 {file.before.digest}")
+        if file.after is not None:
+            yield DiffLine(Sign.ADDED, f"sha256 {file.after.digest}")
+
+
+def package_notes(diff: PackageDiff) -> tuple[str, ...]:
+    """What is compared with what, and how much differs."""
+    total = len(diff.files) + diff.left_out
+    more = f"; {diff.left_out} of them are not shown" if diff.left_out else ""
+    return (
+        f"{counted(total, 'file')} {'differs' if total == 1 else 'differ'}, {diff.alike} alike{more}",
+        f"accepted: {diff.before}",
+        f"today: {diff.after}",
+    )
+
 
 _AGAIN: Final = "⟨ask modules⟩ reads it again"
 _OTHERS: Final = "the others are listed all the same; ⟨ask modules⟩ reads them again"

@@ -10,15 +10,15 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, VerticalScroll
 from textual.content import Content
+from textual.message import Message
 
 from lockwarden.core.module_audit.diff import accepted_of
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
 from lockwarden.core.modules.rules.acceptance import why_not_accepted
 from lockwarden.core.modules.rules.pin_plan import why_not_pinned
-from lockwarden.tui.modules.module_list import ModuleList
-from lockwarden.tui.modules.render import call_detail, problem_detail, summary_line
+from lockwarden.tui.modules.render import call_detail, entry_rows, list_title, problem_detail, summary_line
 from lockwarden.tui.render.hints import with_keys
-from lockwarden.tui.render.text import lines
+from lockwarden.tui.render.text import lines, plain
 from lockwarden.tui.screens.base_screen import SpeakingScreen
 from lockwarden.tui.screens.bindings import MODULES_BINDINGS
 from lockwarden.tui.screens.cancelling import once_cancelling_is_confirmed
@@ -26,8 +26,51 @@ from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.state.modules import Doable, ModulesState, doable, next_finding, with_selected
 from lockwarden.tui.widgets.activity_line import PulseLine
 from lockwarden.tui.widgets.footer import KeyLine
+from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import PlaceholderView, ProseView
+from lockwarden.tui.widgets.titles import retitle
+
+
+class ModuleList(LineList[int]):
+    """A list by place; which entry is selected is up to whoever hears of it."""
+
+    class EntryChosen(Message):
+        """A person moved to an entry."""
+
+        def __init__(self, place: int) -> None:
+            super().__init__()
+            self.place = place
+
+    def __init__(self) -> None:
+        super().__init__(id="module-list")
+        self._entries: tuple[ReadingProblem | ListedCall, ...] = ()
+        self._drawn: dict[int, tuple[ReadingProblem | ListedCall, int, Content]] = {}
+        """What was drawn last of each entry, and what it was drawn from."""
+
+    def show(self, state: ModulesState) -> None:
+        """Show another moment."""
+        self._entries = state.entries
+        retitle(self, plain(list_title(state.listing)), Content(""))
+        self.show_entries(range(len(self._entries)), state.selected if self._entries else None)
+
+    @property
+    def entry_height(self) -> int:
+        """Always two lines."""
+        return 2
+
+    def content_of(self, key: int, width: int) -> Content:
+        """The lines of an entry."""
+        entry, before = self._entries[key], self._drawn.get(key)
+        if before is None or before[0] is not entry or before[1] != width:
+            rows = [each.truncate(width, ellipsis=True) for each in entry_rows(entry, width).split("\n")]
+            self._drawn[key] = before = (entry, width, Content("\n").join(rows))
+        return before[2]
+
+    def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - its text stands beside it
+        """Tell where a person moved."""
+        self.post_message(self.EntryChosen(key))
+
 
 _BESIDE: Final = 110
 """Cells from which on the text of a call fits beside the list."""

@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Self
+from typing import Annotated, Self
 
-from msgspec import UNSET, Struct, UnsetType
+from msgspec import UNSET, Meta, Struct, UnsetType
 
 from lockwarden.core.coverage.cells import coverage_of
 from lockwarden.core.coverage.chain import ChainVerdict, chain_of
 from lockwarden.core.coverage.matrix import named_platforms
-from lockwarden.core.coverage.outcomes import Coverage
+from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.reports.json.context import ApprovalJson, ChangeJson
-from lockwarden.core.reports.json.coverage import ChainJson, CoverageJson
 from lockwarden.core.reports.json.keys import KeyJson
 from lockwarden.core.reports.json.observations import ObservationJson, observation_json
 from lockwarden.core.reports.json.signatures import FoundSignatureJson, SignerJson
 from lockwarden.core.reports.json.source_results import FindingJson
-from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, platforms_json
+from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, SourceId, hash_json, platforms_json
 from lockwarden.core.reports.model.limits import Room
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.lock_hints import correct_remedies
@@ -30,6 +29,66 @@ from lockwarden.core.review.signers.other_signatures import signings_of
 from lockwarden.core.review.signers.trusted_keys import key_trust
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.signature_schemes import SignatureScheme
+
+Installed = Annotated[CoverageOutcome, Meta(extra_json_schema={"enum": ["accepted", "refused", "accepts anything"]})]
+
+
+class CoverageJson(Struct, frozen=True, kw_only=True):
+    """Whether a first install on a platform, from this source alone, would succeed."""
+
+    platform: str
+    source: SourceId
+    outcome: CoverageOutcome
+    """How `init` ends, with or without -lockfile=readonly; only what was looked at is accepted."""
+    runtime: Installed | None
+    """What `plan` and the like say of the package while the lock file stays as it is."""
+    expected: Installed | None
+    """For a package that was not looked at: the outcome if it is what the source promises."""
+    completing_h1: str | None
+    """The h1 that an `init` which may write adds to the entry, so that runs succeed afterwards."""
+    reason: str
+    remedy: str
+    """Empty where there is nothing to do."""
+
+    @classmethod
+    def of(cls, coverage: Coverage) -> Self:
+        """One platform and one source."""
+        return cls(
+            platform=str(coverage.platform),
+            source=coverage.source,
+            outcome=coverage.outcome,
+            runtime=coverage.runtime,
+            expected=coverage.expected,
+            completing_h1=hash_json(coverage.completing_h1),
+            reason=coverage.reason,
+            remedy=coverage.remedy,
+        )
+
+
+class ChainJson(Struct, frozen=True, kw_only=True):
+    """What a first `init` on a platform meets that goes through the installation methods in their order."""
+
+    platform: str
+    source: str | None
+    """The id of the method that decides; null where none does."""
+    standing: Installability
+    outcome: str
+    """The outcome in words."""
+    reason: str
+    remedy: str
+    """Empty where there is nothing to do."""
+
+    @classmethod
+    def of(cls, verdict: ChainVerdict) -> Self:
+        """One platform with all configured methods."""
+        return cls(
+            platform=str(verdict.platform),
+            source=verdict.source or None,
+            standing=verdict.standing,
+            outcome=verdict.word,
+            reason=verdict.reason,
+            remedy=verdict.remedy,
+        )
 
 
 class HashJson(Struct, frozen=True, kw_only=True):

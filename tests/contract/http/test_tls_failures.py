@@ -25,8 +25,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from lockwarden.core.http.client import HttpClient
+from lockwarden.core.http.transport.errors import handshake_failure
 from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.tls_errors import handshake_failure
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 
 LONG_AGO = datetime(2020, 1, 1, tzinfo=UTC)

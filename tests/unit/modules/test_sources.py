@@ -5,9 +5,14 @@ from __future__ import annotations
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.detectors import whole_address
 from lockwarden.core.modules.model.oci_sources import oci_source
-from lockwarden.core.modules.model.sources import LocalSource, RegistryModuleSource, RemoteSource, parse_module_source
+from lockwarden.core.modules.model.sources import (
+    LocalSource,
+    RegistryModuleSource,
+    RemoteSource,
+    parse_module_source,
+    whole_address,
+)
 from lockwarden.core.values.clients import TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_addresses import read_url, split_subdirectory

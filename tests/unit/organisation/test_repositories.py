@@ -7,8 +7,7 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.organisation.repositories import RepositoryRef, places_of
-from lockwarden.core.organisation.repository_lists import split_revision
+from lockwarden.core.organisation.repositories import RepositoryRef, places_of, split_revision
 from lockwarden.core.values.errors import InputError
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from lockwarden.core.audit.user_settings import read_user_settings
-from lockwarden.core.organisation.repository_lists import read_list
+from lockwarden.core.organisation.repositories import read_list
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.platforms import current_platform
 
