@@ -108,7 +108,7 @@ def _audited(entry: LockedProvider) -> Audit:
     answer = SourceAnswer(
         source=_ORIGIN,
         outcome=Outcome.ANSWERED,
-        observations=tuple((each, seen) for each in sorted(entry.hash_set)),
+        observations=tuple((hash_, seen) for hash_ in sorted(entry.hash_set)),
         platforms=frozenset(),
         lists=(listed,),
     )
@@ -121,7 +121,7 @@ async def _audit(
     for group in groups:
         entries = [entry for lock_file, _ in group.files for entry in lock_file.providers]
         tell = partial(report, group.settings)
-        tell(AuditPlanned(releases=tuple((each.address, each.version) for each in entries)))
+        tell(AuditPlanned(releases=tuple((provider.address, provider.version) for provider in entries)))
         for entry in entries:
             await asyncio.sleep(_EVERY)
             tell(ProviderAudited(audit=_audited(entry)))

@@ -41,7 +41,7 @@ class Hostile:
 
     def lock(self, *names: str, hashes: Sequence[str] = (f"zh:{'0' * 64}",)) -> None:
         """Write a lock file that holds these providers."""
-        listed = "".join(f'    "{each}",\n' for each in hashes)
+        listed = "".join(f'    "{hash_}",\n' for hash_ in hashes)
         entries = (
             f'provider "{self.registry.host}/acme/{name}" {{\n  version = "1.0.0"\n  hashes = [\n{listed}  ]\n}}\n'
             for name in names

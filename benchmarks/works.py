@@ -195,11 +195,11 @@ def _start_up(bench: Bench) -> tuple[Result, ...]:
 def _trees(bench: Bench) -> tuple[Result, ...]:
     shop = bench.shop(SHARED)
     lock_with_lockwarden(shop)
-    one = plant(shop, "one", files=1, providers=30)
+    path = plant(shop, "one", files=1, providers=30)
     hundred = plant(shop, "hundred", files=100, providers=30)
     contenders: dict[str, Contender] = {
         "100 files": partial(check_tree, shop, hundred, cold=True),
-        "1 file": partial(check_tree, shop, one, cold=True),
+        "1 file": partial(check_tree, shop, path, cold=True),
     }
     series = bench.measure(contenders)
     ratio = 1 / series["100 files"].times_of(series["1 file"])
@@ -236,14 +236,14 @@ def _organisation(bench: Bench) -> tuple[Result, ...]:
     """Whole repositories, bare ones and working trees, against one lock file of all that they lock."""
     shop = bench.shop(ORGANISATION)
     lock_with_lockwarden(shop)
-    one = plant(shop, "one", files=1, providers=40)
+    path = plant(shop, "one", files=1, providers=40)
     tops = {
         number: plant_repositories(shop, f"own{number}", repositories=number, providers=10) for number in (500, 250)
     }
     contenders: dict[str, Contender] = {
         f"{number} repositories": partial(check_repositories, shop, top) for number, top in tops.items()
     }
-    series = bench.measure({**contenders, "1 file": partial(check_tree, shop, one, cold=True)})
+    series = bench.measure({**contenders, "1 file": partial(check_tree, shop, path, cold=True)})
     all_, half, alone = series.values()
     asked = (all_.packages, all_.documents) == (alone.packages, alone.documents)
     each = (all_.cpu_seconds - half.cpu_seconds) / 250 * 1000

@@ -88,7 +88,9 @@ class World:
                 digests = dict(
                     zip(
                         chosen.platforms,
-                        pool.map(_made, [(folder, provider_type, each, chosen.size) for each in chosen.platforms]),
+                        pool.map(
+                            _made, [(folder, provider_type, platform, chosen.size) for platform in chosen.platforms]
+                        ),
                         strict=True,
                     )
                 )

@@ -66,13 +66,13 @@ class _PathOrCommand(click.Group):
         with formatter.section("Examples"):
             formatter.write_dl(EXAMPLES)
         self.format_commands(ctx, formatter)
-        own = [each for each in self.get_params(ctx) if "--version" in each.opts]
+        own = [parameter for parameter in self.get_params(ctx) if "--version" in parameter.opts]
         options = [
             each
             for each in (*reviewing_commands.review_.params, *own, self.get_help_option(ctx))
             if isinstance(each, click.Option)
         ]
-        told = [each.get_help_record(ctx) for each in options]
+        told = [option.get_help_record(ctx) for option in options]
         with formatter.section("Options of the review"):
             formatter.write_dl([each for each in told if each is not None])
 

@@ -29,8 +29,8 @@ def main() -> None:
     folder = ROOT / "build" / "fuzz" / name
     found, kept = folder / "found", folder / "kept"
     shutil.rmtree(kept, ignore_errors=True)
-    for each in (found, kept):
-        each.mkdir(parents=True, exist_ok=True)
+    for path in (found, kept):
+        path.mkdir(parents=True, exist_ok=True)
     for file, content in kept_inputs()[name].items():
         (kept / file).write_bytes(content)
     given = [f"-artifact_prefix={folder}/", f"-max_len={LONGEST}", f"-timeout={SECONDS}", "-print_final_stats=1"]

@@ -58,7 +58,7 @@ def _usage(name: str, command: click.Command, parent: click.Context) -> Iterator
 
 
 def _options(params: list[click.Parameter], ctx: click.Context) -> Iterator[str]:
-    told = (each.get_help_record(ctx) for each in params if isinstance(each, click.Option))
+    told = (param.get_help_record(ctx) for param in params if isinstance(param, click.Option))
     yield from _listed(each for each in told if each is not None)
 
 

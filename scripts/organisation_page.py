@@ -40,8 +40,8 @@ _WHO: Final = ("-c", "user.name=Ada Example", "-c", "user.email=ada@example.test
 
 def clones(folder: Path, world: DemoWorld) -> None:
     """Repositories of some teams, most of which lock what is right, half a clone, and a link."""
-    right = [each.lock for each in world.stories if each.address.rpartition("/")[2] not in _ODD]
-    odd = [each.lock for each in world.stories if each.lock not in right]
+    right = [story.lock for story in world.stories if story.address.rpartition("/")[2] not in _ODD]
+    odd = [story.lock for story in world.stories if story.lock not in right]
     first, alone = right[0], right.pop()
     for place, team in enumerate(_TEAMS):
         for number in range(4):
@@ -72,7 +72,7 @@ def result_of(folder: Path, world: DemoWorld) -> OrganisationResult:
 def _repository(folder: Path, entries: Iterable[LockEntry]) -> None:
     folder.mkdir(parents=True)
     _git(folder, "init", "--quiet", "--template=", "--initial-branch=main")
-    listed = {each.address: each for each in entries}.values()
+    listed = {entry.address: entry for entry in entries}.values()
     (folder / "README").write_text("made for a picture\n", encoding="ascii")
     if listed:
         (folder / "infra").mkdir()

@@ -149,7 +149,7 @@ def _entry(
 
 
 def _swapped(entry: LockEntry, old: str, new: str) -> LockEntry:
-    return replace(entry, hashes=tuple(new if each == old else each for each in entry.hashes))
+    return replace(entry, hashes=tuple(new if hash_ == old else hash_ for hash_ in entry.hashes))
 
 
 def _write(lock_file: Path, entries: Iterable[LockEntry]) -> None:

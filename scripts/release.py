@@ -91,16 +91,16 @@ def packed_alike(archive: Path, target: Path, time: int) -> Path:
     # The order is another one, and each step back in what is compressed would begin again at its start.
     plain = io.BytesIO(gzip.decompress(archive.read_bytes()))
     with tarfile.open(fileobj=plain) as old, target.open("wb") as raw:
-        members = sorted((each for each in old if each.isfile()), key=lambda each: each.name)
+        members = sorted((info for info in old if info.isfile()), key=lambda info: info.name)
         with (
             gzip.GzipFile(filename="", fileobj=raw, mode="wb", mtime=time) as compressed,
             tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as new,
         ):
-            for each in members:
-                member = tarfile.TarInfo(each.name)
-                member.size, member.mtime = each.size, time
-                member.mode = 0o755 if each.mode & 0o100 else 0o644
-                new.addfile(member, old.extractfile(each))
+            for info in members:
+                member = tarfile.TarInfo(info.name)
+                member.size, member.mtime = info.size, time
+                member.mode = 0o755 if info.mode & 0o100 else 0o644
+                new.addfile(member, old.extractfile(info))
     return target
 
 

@@ -83,7 +83,7 @@ def _object(struct: type[Struct], objects: dict[str, type[Struct]]) -> Schema:
     members = {field.encode_name: _schema(field.type, objects) | told.get(field.name, {}) for field in found.fields}
     if found.tag_field is not None:
         members = {found.tag_field: {"const": found.tag}} | members
-    optional = {each.encode_name for each in found.fields if not each.required and each.default is NODEFAULT}
+    optional = {field.encode_name for field in found.fields if not field.required and field.default is NODEFAULT}
     return {
         "type": "object",
         "description": _one_line(struct.__doc__ or ""),
@@ -102,7 +102,7 @@ def _schema(found: types.Type, objects: dict[str, type[Struct]]) -> Schema:
                 raise ValueError(f"two structs would be called {name}")
             return {"$ref": f"#/$defs/{name}"}
         case types.EnumType():
-            return {"enum": [each.value for each in found.cls]}
+            return {"enum": [enum.value for enum in found.cls]}
         case types.LiteralType(values=(value,)):
             return {"const": value}
         case types.ListType():

@@ -111,7 +111,7 @@ async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tupl
 async def _handled(app: LockwardenApp, pilot: Pilot[int]) -> None:
     """Wait until nobody has a message left to handle, however busy the machine is, and the screen is laid out."""
     await pilot.pause()
-    while any(each.message_queue_size for each in (app, *app.screen.walk_children(with_self=True))):
+    while any(node.message_queue_size for node in (app, *app.screen.walk_children(with_self=True))):
         await pilot.pause()
 
 

@@ -160,8 +160,8 @@ class LockwardenApp(App[int]):
         filters = [*super().get_line_filters(), *([self._in_ascii] if self._in_ascii.enabled else [])]
         if not self.native_ansi_color:
             return filters
-        own = [NoColor() if isinstance(each, Monochrome) else each for each in filters]
-        return [each for each in own if not isinstance(each, ANSIToTruecolor)]
+        own = [NoColor() if isinstance(line_filter, Monochrome) else line_filter for line_filter in filters]
+        return [line_filter for line_filter in own if not isinstance(line_filter, ANSIToTruecolor)]
 
     @property
     def current_theme(self) -> Theme:

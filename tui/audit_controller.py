@@ -199,6 +199,6 @@ def expected(error: BaseException) -> LockwardenError | None:
     if isinstance(error, LockwardenError):
         return error
     if isinstance(error, BaseExceptionGroup):
-        found = [expected(each) for each in error.exceptions]
+        found = [expected(exception) for exception in error.exceptions]
         return found[0] if all(found) else None
     return None

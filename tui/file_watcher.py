@@ -40,7 +40,7 @@ class Watching:
 
     async def _look(self) -> None:
         try:
-            reviews = ((path, each.review) for path, each in self._app.files.sessions.items())
+            reviews = ((path, session.review) for path, session in self._app.files.sessions.items())
             read = {path: review.lock_file for path, review in reviews if review is not None}
             self._take(await asyncio.to_thread(self._compared, read), read)
         finally:
@@ -48,7 +48,11 @@ class Watching:
 
     def _compared(self, read: dict[Path, LockFile]) -> dict[Path, bool]:
         differs = self._app.setup.differs
-        return {} if differs is None else {path: differs(Path(each.path), each.data) for path, each in read.items()}
+        return (
+            {}
+            if differs is None
+            else {path: differs(Path(lock_file.path), lock_file.data) for path, lock_file in read.items()}
+        )
 
     def _take(self, found: dict[Path, bool], read: dict[Path, LockFile]) -> None:
         """Tell of what is news; a file that was read or written meanwhile is left for the next look."""

@@ -35,7 +35,7 @@ _PUNCTUATION: Final = [
     unicodedata.name(each).lower().replace("-", "_").replace(" ", "_") for each in string.punctuation
 ]
 _KEYS: Final = frozenset(
-    (*(each.value for each in Keys), *(KEY_NAME_REPLACEMENTS.get(each, each) for each in _PUNCTUATION))
+    (*(key.value for key in Keys), *(KEY_NAME_REPLACEMENTS.get(each, each) for each in _PUNCTUATION))
 )
 _EXAMPLES: Final = (
     "d",

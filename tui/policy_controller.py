@@ -88,7 +88,7 @@ class StandardsControl:
     def _held_to(self, base: str) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
         """What the run goes by with a base, and which sources it asks. It blocks, and raises LockwardenError."""
         setup, asked = self._app.setup, self._app.session.sources
-        others = (each.base for path, each in self._app.files.sessions.items() if path != self._app.files.current)
+        others = (session.base for path, session in self._app.files.sessions.items() if path != self._app.files.current)
         if not base and any(others):
             return setup, asked
         return setup.with_base(base, asked)
@@ -113,8 +113,8 @@ class StandardsControl:
 
     def trust_key(self, use: KeyUse) -> None:
         """Write into the policy that a key counts, once the providers were chosen and the change was looked at."""
-        signed = dict.fromkeys(each.address for each in use.signings if each.made_here)
-        offered = dict.fromkeys(each.address for each in use.signings)
+        signed = dict.fromkeys(signing.address for signing in use.signings if signing.made_here)
+        offered = dict.fromkeys(signing.address for signing in use.signings)
         review = self._app.session.review
         owner = use.key.user_ids[0] if use.key.user_ids else ""
 
@@ -132,7 +132,7 @@ class StandardsControl:
     def trust_mirror(self, spec: SourceSpec) -> None:
         """Write into the policy that a mirror vouches in the origin's place."""
         review = self._app.session.review
-        addresses = [each.address for each in review.providers] if review is not None else []
+        addresses = [provider.address for provider in review.providers] if review is not None else []
 
         def edited(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
             return with_mirror(review.standards.own_policy, spec.location, True, patterns)

@@ -102,7 +102,7 @@ class InputFilter:
 def _possible(found: re.Match[bytes]) -> bytes:
     """The same, or nothing where a number is no character's."""
     numbers = [int(each) for each in re.split(rb"[:;]", found[1]) if each]
-    impossible = any(each > sys.maxunicode or 0xD800 <= each <= 0xDFFF for each in numbers)
+    impossible = any(number > sys.maxunicode or 0xD800 <= number <= 0xDFFF for number in numbers)
     return b"" if impossible else found[0]
 
 

@@ -119,11 +119,11 @@ THEMES: Final = (DARK, LIGHT, ANSI_DARK, ANSI_LIGHT)
 """Those of the sixteen colours stand in the place of Textual's own of these names."""
 
 
-_LIGHT: Final = frozenset(each.name for each in THEMES if not each.dark) | {
+_LIGHT: Final = frozenset(theme.name for theme in THEMES if not theme.dark) | {
     name for name, theme in BUILTIN_THEMES.items() if not theme.dark
 }
 
-THEME_NAMES: Final = ("dark", "light", *dict.fromkeys((*(each.name for each in THEMES), *BUILTIN_THEMES)))
+THEME_NAMES: Final = ("dark", "light", *dict.fromkeys((*(theme.name for theme in THEMES), *BUILTIN_THEMES)))
 
 
 def fitting_theme(name: str, *, light: bool, sixteen: bool) -> str:

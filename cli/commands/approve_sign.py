@@ -44,8 +44,8 @@ def _lines(to_sign: ToSign) -> Iterator[str]:
     today = clock().date()
     number = len(records)
     yield f"{to_sign.path}: {number} record{'s'[: number != 1]}, to be signed under the serial number {to_sign.serial}"
-    for each in records:
-        yield from _record(each, today)
+    for record in records:
+        yield from _record(record, today)
 
 
 def _record(record: Approval, today: date) -> Iterator[str]:
@@ -54,8 +54,8 @@ def _record(record: Approval, today: date) -> Iterator[str]:
     yield f"  {record.address} {record.version}{platform}"
     if notes := _letters(record.address):
         yield f"    read it letter by letter: {'; '.join(notes)}"
-    for each in sorted(record.hashes):
-        yield f"    {each}"
+    for hash_ in sorted(record.hashes):
+        yield f"    {hash_}"
     yield f"    {record.verdict}; by {record.by} on {record.at:%Y-%m-%d}, until {record.ends}{over}: {record.reason}"
 
 

@@ -52,7 +52,7 @@ def bundle(
     )
     complain_of(loaded.files)
     tell_left_out(loaded.left_out)
-    readable = [each for each in loaded.files if each.lock_file is not None]
+    readable = [file for file in loaded.files if file.lock_file is not None]
     if not readable:
         raise InputError("there is no lock file that can be read, so there is no evidence", hint="name one")
     result = run_audits(loaded.files, options, runtime)
@@ -62,7 +62,9 @@ def bundle(
     write_named_file(Path(output), data, what="the evidence")
     if sign_key is not None:
         write_named_file(beside, text.encode("ascii"), what="its signature")
-    releases = {(each.address, each.entry.version) for review in result.reviews for each in review.providers}
+    releases = {
+        (provider.address, provider.entry.version) for review in result.reviews for provider in review.providers
+    }
     of = f"{counted(len(releases), 'release')} for {counted(len(readable), 'lock file')}"
     lines = [f"{output}: evidence of {of}, sha256 {hashlib.sha256(data).hexdigest()}"]
     lines.append(f"the audit itself: exit code {int(result.exit_code)}, {in_words(result.exit_code)}")

@@ -54,7 +54,7 @@ def check(
     report's file.
     """
     options = options_here(given, paths, recursive=recursive)
-    wanted = tuple(report_file(each, REPORTS) for each in reports)
+    wanted = tuple(report_file(report, REPORTS) for report in reports)
     if explain is not None:
         _check_explainable(explain, form, with_modules=with_modules)
     if journals and not verbose and explain is None:
@@ -71,7 +71,7 @@ def check(
         on_loaded=_print_load_problems,
         run_step=run_watched,
     )
-    forms = {form, *(each.form for each in wanted)}
+    forms = {form, *(file.form for file in wanted)}
     told_of = explain is not None or (verbose and not forms.isdisjoint({"text", "json"}))
     kept = _kept_packages(result, options, runtime, journal) if told_of else ()
     if explain is None:
@@ -82,8 +82,8 @@ def check(
         show(told, result)
     else:
         out(told)
-    for each in wanted:
-        each.write(in_form(result, each.form, verbose=verbose, kept=kept if verbose else ()))
+    for file in wanted:
+        file.write(in_form(result, file.form, verbose=verbose, kept=kept if verbose else ()))
     return int(result.exit_code)
 
 
@@ -110,7 +110,7 @@ def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerel
             here = Path.cwd()
             # Whoever runs it from outside means the repository of what is named.
             found = (folder_with_git(here / each) for each in (LOCK_FILE_NAME, *(file.path for file in result.files)))
-            root = next((each for each in found if each is not None), None)
+            root = next((path for path in found if path is not None), None)
             placed = (
                 result
                 if root is None
@@ -144,7 +144,7 @@ def _kept_packages(
     result: RunResult, options: AuditOptions, runtime: Runtime, journal: Sequence[JournalLine]
 ) -> tuple[Rerelease, ...]:
     """The packages of earlier runs whose hashes are locked, and that nothing vouches for now."""
-    if not any(row.objects for review in result.reviews for each in review.providers for row in each.rows):
+    if not any(row.objects for review in result.reviews for provider in review.providers for row in provider.rows):
         return ()
     from lockwarden.core.compare.rerelease_search import find_rereleases
 
@@ -173,12 +173,16 @@ def _explained(result: RunResult, text: str, form: str, kept: Sequence[Rerelease
 
     address = _meant(result, text)
     told: dict[str, list[str]] = {}
-    for each in result.files:
-        if each.review is not None and each.review.lock_file.entry(address) is not None:
-            held = f"  Held against: {standards_line(each.review.standards)}"
-            own = [one for one in kept if (one.address, one.version) == _release(each.review, address)]
+    for file in result.files:
+        if file.review is not None and file.review.lock_file.entry(address) is not None:
+            held = f"  Held against: {standards_line(file.review.standards)}"
+            own = [
+                rerelease
+                for rerelease in kept
+                if (rerelease.address, rerelease.version) == _release(file.review, address)
+            ]
             anew = ["", *rerelease_lines(own)] if own else []
-            told[each.path] = [*explained(each.review, address), *anew, held]
+            told[file.path] = [*explained(file.review, address), *anew, held]
     if form == "json":
         return json_explanation(told, address, result.exit_code, version=__version__)
     lines: list[str] = []
@@ -216,9 +220,11 @@ def _explained_module(result: RunResult, key: str) -> str:
 
 def _meant(result: RunResult, text: str) -> ProviderAddress:
     """The provider that an address, or its last parts, stands for among those of the lock files."""
-    known = sorted({each.address for file in result.files if file.review for each in file.review.providers}, key=str)
+    known = sorted(
+        {provider.address for file in result.files if file.review for provider in file.review.providers}, key=str
+    )
     full = ProviderAddress.parse(text)
-    found = [full] if full in known else [each for each in known if f"/{each}".endswith(f"/{text}")]
+    found = [full] if full in known else [address for address in known if f"/{address}".endswith(f"/{text}")]
     if len(found) == 1:
         return found[0]
     if found:

@@ -40,7 +40,7 @@ def compare_registries(
         readable = [each.lock_file for each in loaded if each.lock_file is not None]
         compared = run_to_end(compare_files(readable, registries, options, runtime, report))
     unread = code_for(unusable=any(each.lock_file is None for each in loaded))
-    code = worst((unread, *(each.exit_code for each in compared)))
+    code = worst((unread, *(file.exit_code for file in compared)))
     out(_in_form(loaded, compared, code, form))
     return int(code)
 

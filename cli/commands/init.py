@@ -55,8 +55,8 @@ def init(paths: tuple[str, ...], given: GivenOptions, *, write: bool) -> int:
 def _signers(lock_files: Iterable[LockFile], finder: StandardsFinder) -> bytes:
     """Who has signed the approvals of these lock files, as a proposal; nothing where no policy is asked about it."""
     found: dict[bytes, bytes] = {}
-    for each in lock_files:
-        approvals, verdict = finder.signed_approvals(each)
+    for file in lock_files:
+        approvals, verdict = finder.signed_approvals(file)
         found.setdefault(approvals.data, signer_proposal(approvals, (verdict,)))
     return b"\n".join(filter(None, found.values()))
 
@@ -64,14 +64,14 @@ def _signers(lock_files: Iterable[LockFile], finder: StandardsFinder) -> bytes:
 def _target(lock_files: Iterable[LockFile], finder: StandardsFinder) -> Path:
     """Where the proposal goes: to the root of the repository of all lock files, or beside the only one."""
     folders: set[Path] = set()
-    for each in lock_files:
-        lock_file = Path(each.path)
+    for file in lock_files:
+        lock_file = Path(file.path)
         repository = finder.repository(lock_file)
         root = None if repository is None else repository.root
         there = find_policy(lock_file, root=root, option=None, environ={}, directory=finder.directory)
         if there is not None:
             raise InputError(
-                f"there is a policy already that counts for {each.path}: {there.path}",
+                f"there is a policy already that counts for {file.path}: {there.path}",
                 hint="leave --write out to see the proposal, and take over from it what you want",
             )
         folders.add(lock_file.parent.resolve() if root is None else root)

@@ -49,7 +49,7 @@ def keys(
     result = replace(run_audits(loaded.files, options, runtime), left_out=loaded.left_out)
     audits = tuple(audits_of(*result.reviews).values())
     uses = key_uses(audits)
-    unusable = any(each.review is None for each in result.files)
+    unusable = any(file.review is None for file in result.files)
     code = worst((code_for(unusable=unusable), code_of_signatures(audits)))
     if wanted is not None:
         out(_armor(uses, wanted))
@@ -71,9 +71,9 @@ def _armor(uses: Iterable[KeyUse], fingerprint: str) -> str:
 
 
 def _text(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyUse]) -> Iterator[str]:
-    for each in result.files:
-        if each.review is None:
-            yield f"{each.path}: Cannot be read"
+    for file in result.files:
+        if file.review is None:
+            yield f"{file.path}: Cannot be read"
     yield from key_lines(uses, partial(trust_in_run, result.reviews))
     yield from unknown_issuer_lines(unknown_issuers(audits))
     others = signings_in_run(result.reviews)

@@ -49,11 +49,11 @@ def organisation(
     cluster = cluster_place(workers, scheduler)
     directory = Path.cwd()
     options = read_options(given, directory=directory, current=current_platform())
-    wanted = tuple(report_file(each, ORGANISATION_REPORTS) for each in reports)
+    wanted = tuple(report_file(report, ORGANISATION_REPORTS) for report in reports)
     trusted = standards_at or HEAD
     places = places_of(words, directory=directory, clones=None if clones is None else directory / clones)
     # Whatever lies in a working tree under review configures nothing here, as with a base.
-    folders = [str(each.folder) for each in places if each.folder is not None]
+    folders = [str(ref.folder) for ref in places if ref.folder is not None]
     runtime = process_runtime(replace(options, base=trusted), folders)
     runtime = replace(runtime, workers=audit_workers(cluster, options.jobs))
     policy = OrganisationPolicy(_policy(options, runtime, directory))
@@ -75,8 +75,8 @@ def organisation(
     result = put_together(states, run, policy_files=policy.files, standards_at=trusted)
     tables = OrganisationTables(result=result)
     out(in_form(tables, form, made=now))
-    for each in wanted:
-        each.write(in_form(tables, each.form, made=now))
+    for file in wanted:
+        file.write(in_form(tables, file.form, made=now))
     return int(result.exit_code)
 
 

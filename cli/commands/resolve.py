@@ -72,17 +72,17 @@ def resolve(
     choices = choices_from(take)
     runtime = process_runtime(options, paths, recursive=recursive)
     files = [*_found(paths, options, runtime, recursive=recursive)]
-    refuse_unknown(choices, (each.conflict for each in files if each.conflict is not None))
+    refuse_unknown(choices, (file.conflict for file in files if file.conflict is not None))
     runtime = _held_to_head(files, options, runtime)
     result = _audited(files, options, runtime)
-    reviews = {each.path: each.review for each in result.files if each.review is not None}
-    for each in files:
-        if each.conflict is not None:
-            _resolve(each, [reviews[name] for name in _names(each.conflict)], choices, options, runtime)
-    for each in files:
-        if write and each.made is not None and each.made.after is not None:
-            _write(each)
-    code = worst(each.exit_code for each in files)
+    reviews = {file.path: file.review for file in result.files if file.review is not None}
+    for file in files:
+        if file.conflict is not None:
+            _resolve(file, [reviews[name] for name in _names(file.conflict)], choices, options, runtime)
+    for file in files:
+        if write and file.made is not None and file.made.after is not None:
+            _write(file)
+    code = worst(file.exit_code for file in files)
     told = _lines(files, write=write)
     out(_json(files, result, code) if form == "json" else bounded_text(map(printed, told), MAX_SIZE))
     return int(code)
@@ -118,7 +118,7 @@ def _held_to_head(files: Iterable[_File], options: AuditOptions, runtime: Runtim
 
     Raises InputError as with a base.
     """
-    unfinished = [each.path for each in files if each.conflict is not None and each.conflict.is_unfinished]
+    unfinished = [file.path for file in files if file.conflict is not None and file.conflict.is_unfinished]
     if not unfinished:
         return runtime
     held = guarded_runtime(replace(options, base=HEAD), unfinished)
@@ -131,13 +131,13 @@ def _held_to_head(files: Iterable[_File], options: AuditOptions, runtime: Runtim
 def _audited(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> RunResult:
     """The sides of all files as reviews, each release audited once."""
     finder = finder_for(options, runtime)
-    loaded = [one for each in files if each.conflict is not None for one in sides_to_audit(each.conflict, finder)]
+    loaded = [one for file in files if file.conflict is not None for one in sides_to_audit(file.conflict, finder)]
     within_limits(loaded)
     return run_audits(loaded, options, runtime)
 
 
 def _names(conflict: ConflictedLockFile) -> list[str]:
-    return [f"{conflict.path} ({each.name})" for each in conflict.sides]
+    return [f"{conflict.path} ({side.name})" for side in conflict.sides]
 
 
 def _resolve(file: _File, reviews: Sequence[Review], choices: Choices, options: AuditOptions, runtime: Runtime) -> None:
@@ -167,17 +167,17 @@ def _refused(file: _File, error: LockwardenError) -> None:
 
 
 def _lines(files: Iterable[_File], *, write: bool) -> Iterator[str]:
-    for number, each in enumerate(files):
+    for number, file in enumerate(files):
         if number:
             yield ""
-        if each.made is None:
-            yield f"{each.path}: {'it cannot be resolved' if each.problems else 'nothing to resolve in it'}"
+        if file.made is None:
+            yield f"{file.path}: {'it cannot be resolved' if file.problems else 'nothing to resolve in it'}"
             continue
-        yield from resolution_lines(each.made)
-        if each.written:
+        yield from resolution_lines(file.made)
+        if file.written:
             yield ""
-            yield f"{each.path}: written; git add marks it as resolved"
-        elif not write and each.made.after is not None:
+            yield f"{file.path}: written; git add marks it as resolved"
+        elif not write and file.made.after is not None:
             yield ""
             yield "Nothing was written; --write does that"
 
@@ -186,9 +186,9 @@ def _json(files: Iterable[_File], result: RunResult, code: ExitCode) -> str:
     from lockwarden.core.conflicts.json_report import ResolvedFileJson, json_resolution
 
     told: dict[str, ResolvedFileJson] = {}
-    for each in files:
-        if each.made is None:
-            told[each.path] = ResolvedFileJson.without(each.path, each.problems)
+    for file in files:
+        if file.made is None:
+            told[file.path] = ResolvedFileJson.without(file.path, file.problems)
         else:
-            told[each.path] = ResolvedFileJson.of(each.made, written=each.written, problems=each.problems)
+            told[file.path] = ResolvedFileJson.of(file.made, written=file.written, problems=file.problems)
     return json_resolution(result, told, code, version=__version__)

@@ -56,7 +56,7 @@ def config(
     configured = Configured.of(replace(Surroundings.of_process(environment()), client=selected))
     loaded = () if asked else local
     complain_of(loaded)
-    tell(each for each in configured.config.diagnostics if each.unreadable)
+    tell(diagnostic for diagnostic in configured.config.diagnostics if diagnostic.unreadable)
     locked = (entry.address for each in loaded if each.lock_file is not None for entry in each.lock_file.providers)
     providers = tuple(_served(configured, asked or locked))
     registries = run_to_end(_registries(configured, options)) if ask else ()
@@ -121,7 +121,7 @@ async def _registry(runner: AuditRunner, mirror: OciMirror) -> AskedRegistry:
         return AskedRegistry(template=template, offered=False, answered=True, detail=error.message, hint=error.hint)
     except SourceError as error:
         return AskedRegistry(template=template, offered=False, answered=False, detail=error.message, hint=error.hint)
-    names = tuple(f"{each.domain}/{each.path}" for each in found)
+    names = tuple(f"{repository.domain}/{repository.path}" for repository in found)
     fitting = "1 repository that fits" if len(names) == 1 else f"{len(names)} repositories that fit"
     detail = f"the registry has {fitting}"
     return AskedRegistry(template=template, offered=True, answered=True, detail=detail, repositories=names)
@@ -135,8 +135,9 @@ def _code(
 ) -> ExitCode:
     diagnostics = configured.config.diagnostics
     return code_for(
-        unusable=any(each.unreadable for each in diagnostics) or any(each.lock_file is None for each in loaded),
-        objected=any(each.severity is Severity.ERROR for each in diagnostics)
-        or not all(each.served for each in providers),
-        incomplete=not all(each.answered for each in registries),
+        unusable=any(diagnostic.unreadable for diagnostic in diagnostics)
+        or any(each.lock_file is None for each in loaded),
+        objected=any(diagnostic.severity is Severity.ERROR for diagnostic in diagnostics)
+        or not all(provider.served for provider in providers),
+        incomplete=not all(registry.answered for registry in registries),
     )

@@ -95,7 +95,7 @@ class ServedProviderJson(Struct, frozen=True, kw_only=True):
         return cls(
             address=str(provider.address),
             dev_override=OverrideJson.of(provider.override),
-            methods=[MethodJson.of(each) for each in provider.methods],
+            methods=[MethodJson.of(method) for method in provider.methods],
         )
 
 
@@ -150,6 +150,6 @@ def as_json(report: ConfigReport) -> str:
         exit_code=report.exit_code,
         settings=[SettingJson.of(line) for line in report.lines],
         providers=[ServedProviderJson.of(provider) for provider in report.providers],
-        registries=[RegistryJson.of(each) for each in report.registries],
+        registries=[RegistryJson.of(registry) for registry in report.registries],
     )
     return json_text(document)

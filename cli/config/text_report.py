@@ -27,7 +27,7 @@ class ServedProvider(Struct, frozen=True, kw_only=True):
     @property
     def served(self) -> bool:
         """Whether the clients can get it at all."""
-        return self.override is not None or any(each.serves for each in self.methods)
+        return self.override is not None or any(method.serves for method in self.methods)
 
 
 class AskedRegistry(Struct, frozen=True, kw_only=True):

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from lockwarden.tui.state.ports import ReviewSetup
 
 
-_IN_CONFLICT: Final = frozenset(each.code for each in IN_CONFLICT)
+_IN_CONFLICT: Final = frozenset(summary.code for summary in IN_CONFLICT)
 
 
 def review(
@@ -124,8 +124,8 @@ def _read(
     """
     readable: list[Loaded] = []
     unread: list[Loaded] = []
-    for each in paths:
-        loaded = load(each, finder.second_reader, client=options.client)
+    for path in paths:
+        loaded = load(path, finder.second_reader, client=options.client)
         if evidence is not None and loaded.lock_file is not None:
             evidence.hold([loaded.lock_file])
         if loaded.lock_file is None:
@@ -150,12 +150,12 @@ def _tell_displaced(lost: Iterable[Loaded]) -> ExitCode:
 def _each_once(paths: Sequence[str]) -> tuple[Path, ...]:
     """The lock files that paths name, or the folders of; one that is named twice, or by a link, only once."""
     by_place: dict[str, Path] = {}
-    for each in map(Path, paths):
+    for path in map(Path, paths):
         try:
-            file = file_of(each)
+            file = file_of(path)
             place = os.path.realpath(file)
         except (OSError, ValueError):  # what is wrong with it is told where it is read
-            file, place = each, str(each)
+            file, place = path, str(path)
         by_place.setdefault(place, file)
     return tuple(by_place.values())
 

@@ -133,8 +133,8 @@ class ReviewRun:
         """As the run would have begun with another base: what the change can write counts as it does there."""
         options = msgspec.structs.replace(self.options, base=base)
         runtime = msgspec.structs.replace(runtime_for(options), second_reader=self.runtime.second_reader)
-        for each in typed:
-            check_source(each, Path.cwd(), runtime.reach)
+        for spec in typed:
+            check_source(spec, Path.cwd(), runtime.reach)
         if self.runtime.cache_folder is None:  # it cannot be used, as was told at the beginning
             runtime = msgspec.structs.replace(runtime, cache_folder=None)
         return replace(self, options=options, runtime=runtime).setup()

@@ -60,7 +60,7 @@ def modules(
     finder = _finder_of_files() if runtime is None else finder_for(options, runtime)
     if lock:
         _lock(listings, finder)
-    listings = tuple(held(each, options.base, finder) for each in listings)
+    listings = tuple(held(listing, options.base, finder) for listing in listings)
     if compare and runtime is not None:
         listings = run_watched(partial(compare_copies, listings, options), runtime)
     diffs = run_watched(partial(diff_packages, listings, options), runtime) if diff and runtime is not None else None
@@ -81,7 +81,7 @@ def _finder_of_files() -> StandardsFinder:
 
 def complain_of_problems(listings: Iterable[ModuleListing]) -> None:
     """Tell on stderr what could not be read."""
-    for problem in (each for listing in listings for each in listing.problems):
+    for problem in (reading_problem for listing in listings for reading_problem in listing.problems):
         place = f"{problem.path}:{problem.line}" if problem.line else problem.path
         complain(problem.message, prefix=f"{place}: error: ")
 

@@ -40,22 +40,22 @@ def pin_modules(
         )
     options = options_here(given, arguments)
     addresses = tuple(filter(is_module_address, arguments))
-    paths = tuple(each for each in arguments if each not in addresses)
+    paths = tuple(argument for argument in arguments if argument not in addresses)
     listings = list_modules(paths, environment())
     wanted_calls(listings, addresses)  # before anybody is asked
     runtime = process_runtime(options, paths)
     listings = run_watched(partial(resolve_modules, listings, options), runtime)
-    listings = tuple(held(each, options.base, finder_for(options, runtime)) for each in listings)
+    listings = tuple(held(listing, options.base, finder_for(options, runtime)) for listing in listings)
     complain_of_problems(listings)
     pinnings = pin_calls(wanted_calls(listings, addresses))
     for listed, why in pinnings.left_out:
         complain(f"it is not pinned: {why}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
     refused = False
-    for each in pinnings.files:
+    for file in pinnings.files:
         if write:
-            refused |= not _written(each)
+            refused |= not _written(file)
         else:
-            out(shown(_difference(each)))
+            out(shown(_difference(file)))
     if not pinnings.files:
         out(shown(["Nothing to pin"]))
     return int(worst([exit_code_of(listings), code_for(unusable=refused, incomplete=bool(pinnings.left_out))]))

@@ -39,12 +39,12 @@ class MetadataAuditOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
 def audit(place: str, options: MetadataAuditOptions) -> int:
     """Audit metadata, write the report to stdout and return the exit code. Raises InputError, SaveError."""
-    wanted = tuple(report_file(each, REPORTS) for each in options.reports)
+    wanted = tuple(report_file(report, REPORTS) for report in options.reports)
     settings = WorkSettings(run_id="audit", hosts=limits_of(options.host_requests, options.host_starts))
     result = run_to_end(_audited(place, options, settings))
     out(in_form(result, options.form, verbose=False))
-    for each in wanted:
-        each.write(in_form(result, each.form, verbose=False))
+    for file in wanted:
+        file.write(in_form(result, file.form, verbose=False))
     return int(result.exit_code)
 
 

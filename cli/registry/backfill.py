@@ -107,7 +107,7 @@ def backfill(folder: str, options: BackfillOptions) -> int:
     Raises InputError, also for a journal that is damaged or written by another run, SaveError for what cannot be
     written, ToolError where a cluster is wanted and not there.
     """
-    steps = tuple(each for each in STEPS if not options.step or each in options.step)
+    steps = tuple(step for step in STEPS if not options.step or step in options.step)
     cluster_place(options.workers, options.scheduler)
     files = metadata_files(Path(folder))
     if not options.journal:
@@ -135,7 +135,7 @@ def backfill(folder: str, options: BackfillOptions) -> int:
             complain(error.message, hint=error.hint)
         out(shown(applied_lines(applied, _counts(files), dry_run=options.dry_run)))
         codes.append(applied.exit_code)
-    objections = [each for each in journal.values() if each.state.objects] if "run" in steps else []
+    objections = [line for line in journal.values() if line.state.objects] if "run" in steps else []
     codes.append(code_for(objected=bool(objections)))
     return int(worst(codes))
 

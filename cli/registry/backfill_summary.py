@@ -68,7 +68,7 @@ def applied_lines(applied: Applied, counts: Counts, *, dry_run: bool) -> Iterato
     yield from (f"  {path}" for path in applied.written[:_MOST_TOLD])
     if len(applied.written) > _MOST_TOLD:
         yield f"  and {len(applied.written) - _MOST_TOLD:,} files more"
-    yield from (f"  conflict: {each}" for each in applied.conflicts)
+    yield from (f"  conflict: {conflict}" for conflict in applied.conflicts)
     if applied.withheld:
         yield f"  left, because their versions would not be complete: {counted(applied.withheld, 'target')}"
     if not dry_run:

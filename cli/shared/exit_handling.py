@@ -38,9 +38,9 @@ def _failed(error: Exception) -> int:
     known = next((each for each in _leaves(error) if isinstance(each, LockwardenError)), None)
     first = next(_leaves(error))
     if isinstance(known, OwnFileError):
-        for each in known.diagnostics:
-            place = f"{known.path}:{each.line}" if each.line else known.path
-            complain(each.message, hint=each.hint, prefix=f"{place}: error: ")
+        for diagnostic in known.diagnostics:
+            place = f"{known.path}:{diagnostic.line}" if diagnostic.line else known.path
+            complain(diagnostic.message, hint=diagnostic.hint, prefix=f"{place}: error: ")
     elif isinstance(known, CliConfigError):
         for told in known.diagnostics:
             complain(told.message, hint=told.hint, prefix=f"{told.origin}: {told.severity}: ")
@@ -59,8 +59,8 @@ def _failed(error: Exception) -> int:
 def _leaves(error: BaseException) -> Iterator[BaseException]:
     """The errors within a group of errors, of tasks that ran side by side; else the error itself."""
     if isinstance(error, BaseExceptionGroup):
-        for each in error.exceptions:
-            yield from _leaves(each)
+        for exception in error.exceptions:
+            yield from _leaves(exception)
     else:
         yield error
 

@@ -23,8 +23,8 @@ def process_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursi
 
 def tell(diagnostics: Iterable[Diagnostic]) -> None:
     """Tell on stderr what is wrong with a CLI configuration, each with its place."""
-    for each in diagnostics:
-        complain(each.message, hint=each.hint, prefix=f"{each.origin}: {each.severity}: ")
+    for diagnostic in diagnostics:
+        complain(diagnostic.message, hint=diagnostic.hint, prefix=f"{diagnostic.origin}: {diagnostic.severity}: ")
 
 
 def _print_warning(warning: Diagnostic) -> None:

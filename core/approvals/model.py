@@ -118,8 +118,8 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
 
         `platforms` are those that the hash is known to be of.
         """
-        about = [each for each in self._about(address, version, hash_, platforms) if each.holds(today)]
-        return min(about, key=lambda each: each.signature is None, default=None)
+        about = [approval for approval in self._about(address, version, hash_, platforms) if approval.holds(today)]
+        return min(about, key=lambda approval: approval.signature is None, default=None)
 
     def expired(
         self,
@@ -132,20 +132,22 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
     ) -> Approval | None:
         """The last record for this hash that does not hold any more, or not yet, when none holds."""
         about = self._about(address, version, hash_, platforms)
-        return None if any(each.holds(today) for each in about) else next(reversed(about), None)
+        return None if any(approval.holds(today) for approval in about) else next(reversed(about), None)
 
     def _about(
         self, address: ProviderAddress, version: Version, hash_: Hash, platforms: frozenset[Platform]
     ) -> tuple[Approval, ...]:
-        return tuple(each for each in self._by_hash.get((address, version, hash_), ()) if each.is_of(platforms))
+        return tuple(
+            approval for approval in self._by_hash.get((address, version, hash_), ()) if approval.is_of(platforms)
+        )
 
     @cached_property
     def _by_hash(self) -> Mapping[tuple[ProviderAddress, Version, Hash], tuple[Approval, ...]]:
         """The records about each hash: thousands of them meet thousands of hashes."""
         found: defaultdict[tuple[ProviderAddress, Version, Hash], list[Approval]] = defaultdict(list)
-        for each in self.records:
-            for hash_ in each.hashes:
-                found[each.address, each.version, hash_].append(each)
+        for record in self.records:
+            for hash_ in record.hashes:
+                found[record.address, record.version, hash_].append(record)
         return {key: tuple(records) for key, records in found.items()}
 
 

@@ -30,7 +30,7 @@ def with_approval(approvals: Approvals, approval: Approval) -> bytes:
     at = approval.at.astimezone(UTC).replace(microsecond=0)
     settings: list[NamedValue] = [
         ("version", str(approval.version)),
-        ("hashes", sorted(each.text for each in approval.hashes)),
+        ("hashes", sorted(hash_.text for hash_ in approval.hashes)),
         ("verdict", approval.verdict),
         *([("signed_by", approval.signers)] if approval.signers else []),
         ("by", approval.by),
@@ -48,7 +48,7 @@ def with_approval(approvals: Approvals, approval: Approval) -> bytes:
         raise OwnFileEditError(
             f"{path} cannot get this record: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
         ) from error
-    added = [replace(each, path="", line=0) for each in after.records[len(before.records) :]]
+    added = [replace(record, path="", line=0) for record in after.records[len(before.records) :]]
     kept = after.records[: len(before.records)] == before.records and data.startswith(approvals.data)
     same = (after.serial, after.signer) == (before.serial, before.signer)
     if not kept or not same or added != [replace(approval, path="", line=0, at=at, signature=None)]:

@@ -40,7 +40,7 @@ class _Trust(Struct, frozen=True, kw_only=True):
     """None for all."""
 
     def speaks_of(self, address: ProviderAddress) -> bool:
-        return self.providers is None or any(each.matches(address) for each in self.providers)
+        return self.providers is None or any(provider.matches(address) for provider in self.providers)
 
 
 class _RefusedError(Exception):
@@ -79,9 +79,9 @@ def judge_signature(
     except _RefusedError as refused:
         verdict = _verdict(read, refused.state, refused.detail, approvals)
         return approvals, replace(verdict, signer=refused.signer) if refused.signer else verdict
-    owner = next((each.owner for own in trusts for each in own if each.owner), "")
+    owner = next((trust.owner for own in trusts for trust in own if trust.owner), "")
     verdict = replace(_verdict(read, EvidenceState.GOOD, "", approvals), signer=trusts[0][0].signer, owner=owner)
-    marked = tuple(_marked(each, verdict, trusts) for each in approvals.records)
+    marked = tuple(_marked(record, verdict, trusts) for record in approvals.records)
     return replace(approvals, records=marked), verdict
 
 
@@ -133,12 +133,12 @@ def _ssh_trusts(read: SshSignature, signer: str, policy: Policy, now: datetime) 
     if fingerprint in policy.revoked_signers:
         raise _RefusedError(EvidenceState.KEY_REVOKED, f"{policy.path} names the key as revoked")
     named = [
-        each for each in policy.other_keys if each.scheme is SignatureScheme.SSHSIG and each.fingerprint == fingerprint
+        key for key in policy.other_keys if key.scheme is SignatureScheme.SSHSIG and key.fingerprint == fingerprint
     ]
     found: list[_Trust] = []
     refusals: list[_RefusedError] = []
-    for each in named:
-        _sort(_in_time(each, now), _trust_of(each), found, refusals)
+    for key in named:
+        _sort(_in_time(key, now), _trust_of(key), found, refusals)
     for line in policy.allowed_signers.of(read.key):
         place = f"{policy.allowed_signers.path} line {line.line}"
         trust = _Trust(place=place, signer=fingerprint, owner=signer, providers=None)
@@ -147,19 +147,19 @@ def _ssh_trusts(read: SshSignature, signer: str, policy: Policy, now: datetime) 
 
 
 def _minisign_trusts(read: MinisignSignature, document: bytes, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
-    named = [each for each in policy.other_keys if each.scheme == read.scheme]
-    of_this_id = [each for each in named if read_minisign_key(each.fingerprint).id == read.id]
-    good = [each for each in of_this_id if is_good_minisign(read, document, read_minisign_key(each.fingerprint))]
+    named = [key for key in policy.other_keys if key.scheme == read.scheme]
+    of_this_id = [key for key in named if read_minisign_key(key.fingerprint).id == read.id]
+    good = [key for key in of_this_id if is_good_minisign(read, document, read_minisign_key(key.fingerprint))]
     if of_this_id and not good:
         raise _RefusedError(EvidenceState.BAD, f"it fails under the key of {of_this_id[0].rule}, which has its ID")
-    if revoked := [each for each in good if each.fingerprint in policy.revoked_signers]:
+    if revoked := [key for key in good if key.fingerprint in policy.revoked_signers]:
         raise _RefusedError(
             EvidenceState.KEY_REVOKED, f"{policy.path} names the key as revoked", signer=revoked[0].fingerprint
         )
     found: list[_Trust] = []
     refusals: list[_RefusedError] = []
-    for each in good:
-        _sort(_in_time(each, now), _trust_of(each), found, refusals)
+    for key in good:
+        _sort(_in_time(key, now), _trust_of(key), found, refusals)
     return _at_least_one(found, refusals, policy)
 
 
@@ -207,11 +207,11 @@ def _allowed(line: AllowedSigner, place: str, signer: str, now: datetime) -> _Re
 
 def _marked(record: Approval, verdict: DocumentVerdict, trusts: tuple[tuple[_Trust, ...], ...]) -> Approval:
     """The record with the signature, where each policy lets the key speak of its provider."""
-    chosen = [next((each for each in own if each.speaks_of(record.address)), None) for own in trusts]
-    rules = [each.place for each in chosen if each is not None]
+    chosen = [next((trust for trust in own if trust.speaks_of(record.address)), None) for own in trusts]
+    rules = [trust.place for trust in chosen if trust is not None]
     if len(rules) < len(chosen) or verdict.scheme is None:
         return record
-    owner = next((each.owner for each in chosen if each is not None and each.owner), "")
+    owner = next((trust.owner for trust in chosen if trust is not None and trust.owner), "")
     signature = ApprovalSignature(
         scheme=verdict.scheme,
         signer=verdict.signer,

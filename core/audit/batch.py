@@ -96,7 +96,7 @@ async def _audit_with(
         return RunResult(sources=name_sources(specs), files=tuple(unread), configuration=used, evidence=evidence)
     async with audit_runner(options, runtime, report) as runner:
         for settings, files in by_settings.items():
-            pairs = [(each.lock_file, each.standards) for each in files if each.lock_file is not None]
+            pairs = [(file.lock_file, file.standards) for file in files if file.lock_file is not None]
             choice = policy_choice(options.platforms, (standards for _, standards in pairs))
             made = by_release(await runner.audit(releases_of(pairs), specs=specs, platforms=choice, settings=settings))
             judging = Judging(settings)
@@ -112,13 +112,13 @@ async def _audit_with(
 
 def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]:
     given = tuple(files)
-    told = iter(with_other_providers(each.review for each in given if each.review is not None))
-    return tuple(each if each.review is None else replace(each, review=next(told)) for each in given)
+    told = iter(with_other_providers(file.review for file in given if file.review is not None))
+    return tuple(file if file.review is None else replace(file, review=next(told)) for file in given)
 
 
 def _about(review: Review) -> tuple[FileProblem, ...]:
     """That nobody vouches for the evidence that answered."""
-    recorded = next((each for each in _evidence_of(review) if not each.vouched), None)
+    recorded = next((evidence for evidence in _evidence_of(review) if not evidence.vouched), None)
     if recorded is None:
         return ()
     message = f"of what the evidence says, only good signatures of keys that the policy pins count: {recorded.doubt}"
@@ -135,7 +135,7 @@ def _evidence_of(*reviews: Review) -> tuple[RecordedEvidence, ...]:
 def _as_judged(evidence: RecordedEvidence | None, reviews: Iterable[Review]) -> RecordedEvidence | None:
     """The evidence of a run: who vouches for it under the policy, where somebody does for every provider."""
     judged = _evidence_of(*reviews)
-    return judged[0] if judged and all(each.vouched for each in judged) else evidence
+    return judged[0] if judged and all(recorded_evidence.vouched for recorded_evidence in judged) else evidence
 
 
 def by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:

@@ -64,7 +64,7 @@ def _out_of_reach(folders: Iterable[str], surroundings: Surroundings) -> tuple[s
     would hold the one against the other.
     """
     here = Path(surroundings.directory)
-    return tuple(each for each in folders if not Path(str(surroundings.absolute(each))).is_relative_to(here))
+    return tuple(folder for folder in folders if not Path(str(surroundings.absolute(folder))).is_relative_to(here))
 
 
 def _shown(mirror: NetworkMirror) -> str:
@@ -122,7 +122,7 @@ def are_the_clients(installation: ProviderInstallation, surroundings: Surroundin
     They are not where an origin is asked that a client would leave out for what lies below the working folder.
     """
     origins = (method for method in installation.methods if isinstance(method, Direct))
-    return all(_out_of_reach(each.unless_in, surroundings) == each.unless_in for each in origins)
+    return all(_out_of_reach(origin.unless_in, surroundings) == origin.unless_in for origin in origins)
 
 
 def not_served(address: ProviderAddress, reader: Client | None = None) -> Problem:

@@ -30,10 +30,10 @@ _HOMES: Final = ("HOME", "TMPDIR", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DAT
 
 def recorder_for(options: AuditOptions, runtime: Runtime, directory: Path) -> Recorder:
     """A recorder that has heard nothing yet. It keeps the names of this machine's folders out of the bundle."""
-    folders = (str(each) for each in (directory, runtime.cache_folder, runtime.state_folder) if each is not None)
+    folders = (str(path) for path in (directory, runtime.cache_folder, runtime.state_folder) if path is not None)
     named = (spec.location for spec in runtime.sources_for(options) if spec.kind in _FOLDERS)
     roots = (*folders, *named, *(runtime.environ.get(name, "") for name in _HOMES))
-    return Recorder(now=runtime.now, roots=tuple(each.rstrip("/") for each in roots if each.rstrip("/")))
+    return Recorder(now=runtime.now, roots=tuple(root.rstrip("/") for root in roots if root.rstrip("/")))
 
 
 class RecordedPlan:

@@ -44,10 +44,10 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
 
         Its answers may lack what that file needs, and silence would look like an answer.
         """
-        for each in lock_files:
-            if lock_file_digest(each.data) not in self.replayer.lock_files:
+        for file in lock_files:
+            if lock_file_digest(file.data) not in self.replayer.lock_files:
                 raise InputError(
-                    f"the evidence in {self.name} was made for another lock file than {each.path}, and proves nothing"
+                    f"the evidence in {self.name} was made for another lock file than {file.path}, and proves nothing"
                     " of this one",
                     hint="a lock file that has changed needs evidence of its own: make it with “lockwarden bundle”",
                 )
@@ -61,7 +61,9 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
         choice = PlatformChoice(wanted=plan.platforms, explain=plan.explain, every=plan.every)
         return replace(
             options,
-            sources=tuple(SourceSpec(kind=each.kind, location=each.location, id=each.id) for each in plan.sources),
+            sources=tuple(
+                SourceSpec(kind=source.kind, location=source.location, id=source.id) for source in plan.sources
+            ),
             platforms=options.platforms if platforms_named else choice,
             settings=None,
             offline=False,
@@ -114,4 +116,4 @@ async def run_recorded(plan: AuditPlan, report: Report, recorded: RecordedEviden
         report(event)
 
     audits = await run_audit(plan, marked)
-    return tuple(as_recorded(each, recorded) for each in audits)
+    return tuple(as_recorded(audit, recorded) for audit in audits)

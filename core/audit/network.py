@@ -71,7 +71,9 @@ class Network:
         url = ref.location if mirror is None else mirror.base_url
         trusted = mirror is not None and mirror.trust_all_hashes
         if self._place.evidence is not None:
-            trusted = any(each.id == ref.id and each.trusted for each in self._place.evidence.replayer.plan.sources)
+            trusted = any(
+                record.id == ref.id and record.trusted for record in self._place.evidence.replayer.plan.sources
+            )
         http, probes = self._http_for(method, settings.client), self._probes
         try:
             source = NetworkMirrorSource(http, self._store, url, settings, id=ref.id, trusted=trusted, probes=probes)

@@ -50,8 +50,8 @@ def guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursi
     environ = guarded(environment(), directory, reach)
     if site.ENABLE_USER_SITE:
         refuse_user_site(site.getusersitepackages(), directory, reach)
-    for each in options.sources:
-        check_source(each, directory, reach)
+    for source in options.sources:
+        check_source(source, directory, reach)
     files = _at_base(reach, options.base, environ, directory) if reach.roots else None
     surroundings = Surroundings.of_process(environ)
 
@@ -129,7 +129,9 @@ def _notes(configured: Configured, files: AtBase | None) -> Iterator[str]:
 def _without_cache_in_reach(runtime: Runtime, directory: str) -> Runtime:
     """The runtime, without its cache where the change under review could write there."""
     folders = (runtime.cache_folder, runtime.state_folder)
-    in_reach = [each for each in folders if each is not None and runtime.reach.entered(each, directory) is not None]
+    in_reach = [
+        folder for folder in folders if folder is not None and runtime.reach.entered(folder, directory) is not None
+    ]
     if not in_reach:
         return runtime
     # Facts of earlier runs, and the key that seals them: whoever writes both can write any fact.

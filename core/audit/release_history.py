@@ -44,12 +44,14 @@ class SeenReleases:
         for entry in lock_file.providers:
             if entry.address not in self._read:
                 self._read[entry.address] = self._kept.of(entry.address)
-            ways = [each for each in self._read[entry.address] if entry.hash_set & each.hashes]
-            if any(each.version != entry.version for each in ways):
+            ways = [release for release in self._read[entry.address] if entry.hash_set & release.hashes]
+            if any(release.version != entry.version for release in ways):
                 origin = entry.address.hostname.display
                 found[entry.address] = tuple(
-                    LockedElsewhere.seen(each.version, entry.hash_set & each.hashes, origin=origin, on=each.on.date())
-                    for each in ways
+                    LockedElsewhere.seen(
+                        release.version, entry.hash_set & release.hashes, origin=origin, on=release.on.date()
+                    )
+                    for release in ways
                 )
         return found
 

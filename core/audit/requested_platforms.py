@@ -27,7 +27,7 @@ def policy_choice(choice: PlatformChoice, standards: Iterable[Standards]) -> Pla
     """With automatic platforms, those that the policies name are wanted, too."""
     if not choice.explain:
         return choice
-    return replace(choice, wanted=choice.wanted.union(*(each.policy.platforms for each in standards)))
+    return replace(choice, wanted=choice.wanted.union(*(context.policy.platforms for context in standards)))
 
 
 def wanted_platforms(choice: PlatformChoice, audit: Audit) -> frozenset[Platform]:
@@ -61,23 +61,23 @@ def not_locked(review: Review, named: Iterable[Platform]) -> Iterator[NotLocked]
         source_answers = () if provider.audit is None else provider.audit.source_answers
         known = frozenset[Platform]().union(*(answer.platforms or () for answer in source_answers))
         for platform in asked:
-            packages = [each for answer in source_answers if (each := answer.package(platform)) is not None]
+            packages = [package for answer in source_answers if (package := answer.package(platform)) is not None]
             if any(package.hashes & provider.entry.hash_set for package in packages):
                 continue
             # Where no source has the release, or answers, none speaks of its packages, and what each says counts.
             told: Sequence[SourceAnswer | PackageFacts] = packages or source_answers
             unheard = _SILENT if packages else _SILENT | {Outcome.NOT_THERE}
             heard = not told or any(each.outcome not in unheard for each in told)
-            details = [each.detail or each.client_refusal for each in packages]
+            details = [package.detail or package.client_refusal for package in packages]
             if not heard and not packages:
-                details = [f"{each.source.id}: {each.detail}" for each in source_answers if each.detail]
+                details = [f"{result.source.id}: {result.detail}" for result in source_answers if result.detail]
             hints = dict.fromkeys(each.hint for each in told if each.hint)
             meant = meant_platform(platform, provider.audit)
             yield NotLocked(
                 address=provider.address,
                 platform=platform,
                 heard=heard,
-                why="; ".join(dict.fromkeys(each for each in details if each)),
+                why="; ".join(dict.fromkeys(detail for detail in details if detail)),
                 hint=_hint(platform, known, meant) if heard else join_hints(hints) or _LATER,
             )
 

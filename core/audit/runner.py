@@ -119,7 +119,10 @@ class AuditRunner:
             then = self._place.evidence.replayer.plan.served
             from lockwarden.core.audit.evidence_replay import as_planned
 
-            return tuple(as_planned(each, then.get((settings.client, each.address, each.version))) for each in releases)
+            return tuple(
+                as_planned(release, then.get((settings.client, release.address, release.version)))
+                for release in releases
+            )
         configured = self._place.configured
         chained = (
             configured is not None

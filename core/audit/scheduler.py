@@ -84,7 +84,7 @@ async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
 
     Every audit is also reported when it ends. Cancelling reports those under way with what is known of them.
     """
-    report(AuditPlanned(releases=tuple((each.address, each.version) for each in plan.releases)))
+    report(AuditPlanned(releases=tuple((release.address, release.version) for release in plan.releases)))
     at_once = asyncio.Semaphore(_RELEASES_AT_ONCE)
     slots = asyncio.Semaphore(plan.jobs)
     total = Total()

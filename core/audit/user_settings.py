@@ -76,7 +76,9 @@ def read_user_settings(
     reader = _Reader(data, path, current, insecure_hosts)
     settings = reader.settings()
     if reader.faults:
-        raise SettingsError(path=str(path), diagnostics=tuple(sorted(reader.faults, key=lambda each: each.line)))
+        raise SettingsError(
+            path=str(path), diagnostics=tuple(sorted(reader.faults, key=lambda diagnostic: diagnostic.line))
+        )
     return settings
 
 
@@ -180,7 +182,7 @@ class _Reader:
         word = self._text(document, name)
         if word in {"", AUTO}:
             return None
-        known = (AUTO, *(each.value for each in kind if each.value != AUTO))
+        known = (AUTO, *(enum.value for enum in kind if enum.value != AUTO))
         if word not in known:
             self._object(name, f"there is no “{reveal(word)}”", nearest(word, known))
             return None
@@ -215,7 +217,7 @@ class _Reader:
         for text in texts:
             if text not in COLUMNS:
                 self._object("columns", f"there is no column “{reveal(text)}”", nearest(text, COLUMNS))
-        return tuple(each for each in COLUMNS if each in texts)
+        return tuple(column for column in COLUMNS if column in texts)
 
 
 def _flat(table: Mapping[str, Any], before: str = "") -> dict[str, Any]:

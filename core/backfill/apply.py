@@ -90,7 +90,7 @@ def _note(file: FoundMetadataFile, filling: Filling, applied: Applied) -> None:
     applied.withheld += filling.withheld
     if filling.fills:
         applied.written.append(file.shown)
-    for each in filling.conflicts:
+    for conflict in filling.conflicts:
         applied.conflicts.append(
-            f"{file.shown}: {each.version} {each.platform} has {each.there} already, and its package {each.computed}"
+            f"{file.shown}: {conflict.version} {conflict.platform} has {conflict.there} already, and its package {conflict.computed}"
         )

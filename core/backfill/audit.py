@@ -55,7 +55,7 @@ class MetadataAudit:
         blacklist = _blacklist(self._root)
         for file in self._files:
             self._check(file, across, blacklist.get(file.provider, ()))
-        providers = {each.provider for each in self._files if each.name}
+        providers = {metadata_file.provider for metadata_file in self._files if metadata_file.name}
         for path, finding in key_findings(self._root, providers, verifier):
             if path is None:
                 self._own.append(_problem(finding, None))
@@ -191,12 +191,12 @@ def _placed(findings: Sequence[MetadataFinding], data: bytes, name: str) -> list
         )
         return [_problem(each, None) for each in (twice, *findings)]
     problems = []
-    for each in findings:
+    for finding in findings:
         line = None
-        if each.version is not None:
-            version = spans[each.version]
-            line = version.line if each.target is None else version.targets[each.target].line
-        problems.append(_problem(each, line))
+        if finding.version is not None:
+            version = spans[finding.version]
+            line = version.line if finding.target is None else version.targets[finding.target].line
+        problems.append(_problem(finding, line))
     return problems
 
 
@@ -208,7 +208,7 @@ def _problem(finding: MetadataFinding, line: int | None) -> FileProblem:
 
 def _root(folder: Path, files: Iterable[FoundMetadataFile]) -> Path:
     """The registry's own folder, also where a part of it was named, or a folder around it."""
-    first = next((each.path for each in files if each.name), folder)
+    first = next((file.path for file in files if file.name), folder)
     for place in first.parents:
         if place.name.lower() == "providers":
             return place.parent

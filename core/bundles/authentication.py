@@ -63,12 +63,12 @@ def vouching_for(
         return Vouching(doubt=f"{key} has signed it, and nobody touched the security key that it lies in")
     if signers is None:
         return Vouching(fingerprint=key, doubt=f"{key} has signed it, and you named nobody who may vouch for evidence")
-    lines = [each for each in signers.of(read.key) if each.serves(NAMESPACE)]
+    lines = [signer for signer in signers.of(read.key) if signer.serves(NAMESPACE)]
     if not lines:
         return Vouching(
             fingerprint=key, doubt=f"{key} has signed it, whom {signers.path} does not name for {NAMESPACE}"
         )
-    holding = [each for each in lines if not each.begins_later(now) and not each.has_ended(now)]
+    holding = [line for line in lines if not line.begins_later(now) and not line.has_ended(now)]
     if not holding:
         return Vouching(fingerprint=key, doubt=f"{key} has signed it, whom {signers.path} does not name for this time")
     return Vouching(fingerprint=key, signer=_named(holding[0]), doubt="")

@@ -54,14 +54,14 @@ class RecordingFolder:
                 packed=packed,
                 packages=[
                     FoundRecord(
-                        version=str(each.version),
-                        platform=str(each.platform),
-                        place=below(self.base, each.path),
-                        packed=each.packed,
+                        version=str(package.version),
+                        platform=str(package.platform),
+                        place=below(self.base, package.path),
+                        packed=package.packed,
                     )
-                    for each in found.packages
+                    for package in found.packages
                 ],
-                folders=[below(self.base, each) for each in found.folders],
+                folders=[below(self.base, folder) for folder in found.folders],
                 ignored=list(found.ignored),
             )
         )
@@ -101,10 +101,11 @@ class RecordedFolder:
         """Raises InputError, ValueError and OverflowError for what no folder can hold."""
         self.base = Path(record.source)
         self._searches: Mapping[tuple[ProviderAddress, bool], LocalProvider | SourceError] = {
-            (ProviderAddress.parse(each.address), each.packed): self._found(each) for each in record.searches
+            (ProviderAddress.parse(search_record.address), search_record.packed): self._found(search_record)
+            for search_record in record.searches
         }
-        self._archives = {each.place: outcome_of(each) for each in record.archives}
-        self._unpacked = {each.place: _unpacked(each) for each in record.unpacked}
+        self._archives = {archive.place: outcome_of(archive) for archive in record.archives}
+        self._unpacked = {unpacked_record.place: _unpacked(unpacked_record) for unpacked_record in record.unpacked}
 
     def _found(self, record: SearchRecord) -> LocalProvider | SourceError:
         if record.error is not None:
@@ -112,14 +113,14 @@ class RecordedFolder:
         return LocalProvider(
             packages=tuple(
                 LocalPackage(
-                    version=Version.parse(each.version),
-                    platform=Platform.parse(each.platform),
-                    path=self.base / each.place.lstrip("/"),
-                    packed=each.packed,
+                    version=Version.parse(package.version),
+                    platform=Platform.parse(package.platform),
+                    path=self.base / package.place.lstrip("/"),
+                    packed=package.packed,
                 )
-                for each in record.packages
+                for package in record.packages
             ),
-            folders=tuple(self.base / each.lstrip("/") for each in record.folders),
+            folders=tuple(self.base / folder.lstrip("/") for folder in record.folders),
             ignored=tuple(record.ignored),
         )
 

@@ -157,7 +157,7 @@ class Recorder:
                 method=method,
                 accept=accept,
                 client=client,
-                heard=[self._heard(question, each, names, secrets, contents) for each in outcomes],
+                heard=[self._heard(question, outcome, names, secrets, contents) for outcome in outcomes],
             )
             for (url, method, accept, client), (question, outcomes) in self._documents.items()
         ]
@@ -234,7 +234,7 @@ class Recorder:
             sha256=document.sha256,
             content_type=document.content_type,
             headers=kept,
-            redirects=[bare(each) for each in document.redirects],
+            redirects=[bare(redirect) for redirect in document.redirects],
             credentials_sent=document.credentials_sent,
             said=document.said,
         )
@@ -271,7 +271,7 @@ def _written_services(services: Mapping[str, Mapping[str, str | None]]) -> dict[
 
 def _each_once(records: list[_T]) -> list[_T]:
     """The records in the order of what they say, each once."""
-    by_content = {msgspec.json.encode(each, order="deterministic"): each for each in records}
+    by_content = {msgspec.json.encode(record, order="deterministic"): record for record in records}
     return [by_content[content] for content in sorted(by_content)]
 
 

@@ -134,7 +134,7 @@ class Secrets:
     """What no record may hold."""
 
     def __init__(self, texts: Iterable[str]) -> None:
-        known = {each.encode("utf-8", "surrogateescape") for each in texts if len(each) >= _LEAST_SECRET}
+        known = {text.encode("utf-8", "surrogateescape") for text in texts if len(text) >= _LEAST_SECRET}
         self._known = sorted(known)
         self._by_beginning: defaultdict[bytes, list[bytes]] = defaultdict(list)
         for each in self._known:

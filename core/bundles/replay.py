@@ -57,18 +57,20 @@ class ReplayedPlan(Struct, frozen=True, kw_only=True):
     def of(cls, bundle: Bundle) -> Self:
         """What a bundle says of it. Raises InputError and ValueError for what no audit can be."""
         record = bundle.record
-        known = [each.id for each in record.sources]
+        known = [source.id for source in record.sources]
         planned = [release for plan in record.plans for release in plan.releases]
         if len(set(known)) != len(known) or not all(known):
             raise ValueError("two sources with one name, or one without any")
-        if not all(set(each.chain) <= set(each.sources) <= set(known) for each in planned):
+        if not all(
+            set(release_record.chain) <= set(release_record.sources) <= set(known) for release_record in planned
+        ):
             raise ValueError("a release that a source serves which is none")
         return cls(
             platforms=frozenset(map(Platform.parse, record.platforms.wanted)),
             explain=record.platforms.explain,
             every=record.platforms.every,
             sources=tuple(record.sources),
-            repositories={each.id: _repositories(each) for each in record.sources},
+            repositories={source.id: _repositories(source) for source in record.sources},
             served={key: value for plan in record.plans for key, value in map(_served(plan), plan.releases)},
             services=record.services,
             services_to_terraform=record.services_to_terraform,
@@ -107,11 +109,11 @@ class Replayer:
         try:
             self.made = datetime.fromtimestamp(bundle.record.made, UTC)
             self.plan = ReplayedPlan.of(bundle)
-            self.folders = {each.source: RecordedFolder(each) for each in bundle.record.folders}
-            self._packages = {each.place: outcome_of(each) for each in bundle.record.packages}
+            self.folders = {folder.source: RecordedFolder(folder) for folder in bundle.record.folders}
+            self._packages = {package.place: outcome_of(package) for package in bundle.record.packages}
             self._heard = {
-                (each.url, each.method, each.accept, each.client): _outcomes(each.heard)
-                for each in bundle.record.documents
+                (document.url, document.method, document.accept, document.client): _outcomes(document.heard)
+                for document in bundle.record.documents
             }
         except (InputError, ValueError, OverflowError, OSError) as error:
             raise InputError(
@@ -167,11 +169,11 @@ class Replayer:
 
 def _outcomes(heard: list[HeardRecord]) -> tuple[AnswerRecord | SourceError, ...]:
     found: list[AnswerRecord | SourceError] = []
-    for each in heard:
-        if each.answer is not None and each.error is None and _is_askable(each.answer.url):
-            found.append(each.answer)
-        elif each.error is not None and each.answer is None:
-            found.append(each.error.error())
+    for record in heard:
+        if record.answer is not None and record.error is None and _is_askable(record.answer.url):
+            found.append(record.answer)
+        elif record.error is not None and record.answer is None:
+            found.append(record.error.error())
     if not found or len(found) != len(heard):
         raise ValueError("a question without an answer")
     return tuple(found)

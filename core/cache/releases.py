@@ -97,7 +97,7 @@ class KnownReleases:
             return ()
         states: tuple[_Written | _WrittenState, ...] = (*written.before, written)
         try:
-            return tuple(_known(version, each) for each in states)
+            return tuple(_known(version, state) for state in states)
         except (ValueError, OverflowError, OSError):
             return ()
 
@@ -111,7 +111,7 @@ class KnownReleases:
         signers: Iterable[str] = (),
     ) -> None:
         """Remember a release, `now` in seconds since 1970; where it cannot be kept, it is not remembered."""
-        known, texts = self._read(address), tuple(sorted(each.text for each in hashes))
+        known, texts = self._read(address), tuple(sorted(hash_.text for hash_ in hashes))
         earlier = known.pop(str(version), None)
         # A run that downloaded less than an earlier one knows no less.
         if not texts or (earlier is not None and set(texts) <= set(earlier.hashes)):
@@ -163,7 +163,7 @@ def _before(earlier: _Written | None, texts: Iterable[str]) -> tuple[_WrittenSta
     """The states before this one. One that only had other packages looked at is none: its archives are all there."""
     if earlier is None:
         return ()
-    archives = {each for each in earlier.hashes if each.startswith(_ARCHIVE)}
+    archives = {hash_ for hash_ in earlier.hashes if hash_.startswith(_ARCHIVE)}
     if archives <= set(texts):
         return earlier.before
     last = _WrittenState(hashes=earlier.hashes, on=earlier.on, signers=earlier.signers)

@@ -98,7 +98,7 @@ def out_of_reach(
             case FilesystemMirror(path=path) if _is_in(path, surroundings, reach):
                 passed_over.append(path)
             case Direct(unless_in=folders):
-                outside = tuple(each for each in folders if not _is_in(each, surroundings, reach))
+                outside = tuple(folder for folder in folders if not _is_in(folder, surroundings, reach))
                 methods.append(replace(method, unless_in=outside))
             case _:
                 methods.append(method)

@@ -265,13 +265,13 @@ def _ignored(config: CliConfig) -> Iterator[DescribedLine]:
 
 
 def _problems(config: CliConfig) -> Iterator[DescribedLine]:
-    for each in config.diagnostics:
+    for diagnostic in config.diagnostics:
         yield DescribedLine(
             section=Section.PROBLEMS,
-            name=each.severity.value,
-            value=f"{each.summary}: {each.message}",
-            origin=each.origin,
-            hint=each.hint,
+            name=diagnostic.severity.value,
+            value=f"{diagnostic.summary}: {diagnostic.message}",
+            origin=diagnostic.origin,
+            hint=diagnostic.hint,
         )
 
 

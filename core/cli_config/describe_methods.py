@@ -42,8 +42,8 @@ def selection_words(method: Method) -> str:
 def _listed(patterns: Iterable[ProviderPattern]) -> str:
     """The patterns as they are written; where one means another registry to each client, both are named."""
     hosts: defaultdict[str, dict[str, None]] = defaultdict(dict)
-    for each in patterns:
-        hosts[each.text][each.hostname] = None
+    for pattern in patterns:
+        hosts[pattern.text][pattern.hostname] = None
     return ", ".join(
         text if len(meant) == 1 else f"{text} ({' or '.join(f'{host} with {_CLIENTS[host]}' for host in meant)})"
         for text, meant in hosts.items()

@@ -119,8 +119,8 @@ class RegistryComparisonJson(Struct, frozen=True, kw_only=True):
             there=compared.there,
             platforms=compared.platforms,
             signers=compared.signers,
-            packages=[ComparedPackageJson.of(each) for each in compared.packages],
-            hashes=[MovedHashJson.of(each) for each in compared.hashes],
+            packages=[ComparedPackageJson.of(package) for package in compared.packages],
+            hashes=[MovedHashJson.of(hash_) for hash_ in compared.hashes],
         )
 
 
@@ -138,9 +138,9 @@ class ComparedFileJson(Struct, frozen=True, kw_only=True):
         """One file; `problems` tell why it cannot be read."""
         return cls(
             path=file.path,
-            comparisons=[RegistryComparisonJson.of(each) for each in file.comparisons],
-            passed_over=[str(each) for each in file.passed_over],
-            problems=[ProblemJson.of(each) for each in problems],
+            comparisons=[RegistryComparisonJson.of(comparison) for comparison in file.comparisons],
+            passed_over=[str(address) for address in file.passed_over],
+            problems=[ProblemJson.of(problem) for problem in problems],
         )
 
 

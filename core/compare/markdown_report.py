@@ -29,15 +29,17 @@ def _of_file(file: ComparedFile) -> Iterator[str]:
     yield ""
     if not file.comparisons:
         return
-    hosts = dict.fromkeys(host for each in file.comparisons for host in (each.first.host, each.second.host))
+    hosts = dict.fromkeys(
+        host for comparison in file.comparisons for host in (comparison.first.host, comparison.second.host)
+    )
     yield f"Compared: {', '.join(map(code, hosts))}"
     yield ""
     yield table_row(_COLUMNS)
     yield table_row("---" for _ in _COLUMNS)
-    for each in file.comparisons:
-        yield _row(each)
+    for comparison in file.comparisons:
+        yield _row(comparison)
     yield ""
-    told = [line for each in file.comparisons for line in _details(each)]
+    told = [line for comparison in file.comparisons for line in _details(comparison)]
     yield from told[:_MOST_LINES]
     if len(told) > _MOST_LINES:
         yield f"- {len(told) - _MOST_LINES} more lines are left out"
@@ -46,8 +48,8 @@ def _of_file(file: ComparedFile) -> Iterator[str]:
 
 
 def _row(compared: RegistryComparison) -> str:
-    same = sum(each.standing is PackageComparison.SAME_BYTES for each in compared.packages)
-    held = sum(each.standing is Likeness.SAME for each in compared.hashes)
+    same = sum(package.standing is PackageComparison.SAME_BYTES for package in compared.packages)
+    held = sum(hash_.standing is Likeness.SAME for hash_ in compared.hashes)
     packages = f"{same} of {len(compared.packages)} the same bytes" if compared.packages else "?"
     return table_row(
         (
@@ -62,7 +64,11 @@ def _row(compared: RegistryComparison) -> str:
 
 
 def _details(compared: RegistryComparison) -> Iterator[str]:
-    lines = [outcome_line(each) for each in (compared.first, compared.second) if each.outcome is not Outcome.ANSWERED]
+    lines = [
+        outcome_line(registry)
+        for registry in (compared.first, compared.second)
+        if registry.outcome is not Outcome.ANSWERED
+    ]
     lines = [] if compared.there is Likeness.SAME else lines
     for line in (*lines, *package_lines(compared, skip_same=True), *hash_lines(compared, skip_same=True)):
         yield f"- {code(f'{compared.locked.namespace}/{compared.locked.type}')} {prose(line)}"

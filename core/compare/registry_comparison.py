@@ -207,33 +207,33 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
     def exit_code(self) -> ExitCode:
         """Whether it is the same at both, differs, or could not be told."""
         standings = (self.there, self.platforms, self.signers)
-        differs = Likeness.OTHER in standings or any(each.standing in _DIFFERENT for each in self.packages)
-        differs = differs or any(each.standing is Likeness.OTHER for each in self.hashes)
+        differs = Likeness.OTHER in standings or any(package.standing in _DIFFERENT for package in self.packages)
+        differs = differs or any(hash_.standing is Likeness.OTHER for hash_ in self.hashes)
         is_open = Likeness.UNKNOWN in standings or any(
-            each.standing is PackageComparison.UNKNOWN for each in self.packages
+            package.standing is PackageComparison.UNKNOWN for package in self.packages
         )
-        is_open = is_open or any(each.standing is Likeness.UNKNOWN for each in self.hashes)
+        is_open = is_open or any(hash_.standing is Likeness.UNKNOWN for hash_ in self.hashes)
         return code_for(objected=differs, incomplete=is_open)
 
 
 def compare_registries(first: ProviderReview, second: ProviderReview, locked: ProviderAddress) -> RegistryComparison:
     """Compare one entry by the audits of both registries; both reviews are of the same hashes."""
-    rows = [{row.hash: row for row in each.rows if row.locked} for each in (first, second)]
+    rows = [{row.hash: row for row in provider.rows if row.locked} for provider in (first, second)]
     sides = (AtRegistry(review=first), AtRegistry(review=second))
     listed = [frozenset(hash_ for each in side.zh.values() for hash_ in each) for side in sides]
-    hashes = {each.hash: each for each in first.entry.hashes}
+    hashes = {hash_.hash: hash_ for hash_ in first.entry.hashes}
     return RegistryComparison(
         first=sides[0],
         second=sides[1],
         locked=locked,
         hashes=tuple(
             MovedHash(
-                locked=each,
+                locked=locked_hash,
                 first=rows[0][hash_].verdict,
                 second=rows[1][hash_].verdict,
                 same_package=any(_package_of(rows[side][hash_]) & listed[1 - side] for side in (0, 1)),
             )
-            for hash_, each in hashes.items()
+            for hash_, locked_hash in hashes.items()
         ),
     )
 
@@ -242,7 +242,11 @@ def _package_of(row: HashRow) -> frozenset[Hash]:
     """The archives that a confirmed `h1` was computed from."""
     if row.verdict is not Verdict.CONFIRMED or row.hash.scheme != H1:
         return frozenset()
-    seen = (each for each in row.observations if isinstance(each, ComputedLocally) and each.vouches)
+    seen = (
+        observation
+        for observation in row.observations
+        if isinstance(observation, ComputedLocally) and observation.vouches
+    )
     return frozenset(each.package_zh for each in seen if each.package_zh is not None)
 
 
@@ -257,5 +261,5 @@ class ComparedFile(Struct, frozen=True, kw_only=True):
     @property
     def exit_code(self) -> ExitCode:
         """The worst of all; incomplete where nothing was compared."""
-        codes = [each.exit_code for each in self.comparisons]
+        codes = [comparison.exit_code for comparison in self.comparisons]
         return worst(codes) if codes else ExitCode.INCOMPLETE

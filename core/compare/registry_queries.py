@@ -43,7 +43,7 @@ class ComparedRegistries(Struct, frozen=True, kw_only=True):
 
 def registries_from(hosts: Sequence[str]) -> ComparedRegistries:
     """Those that were named: none for both default ones, one to compare each provider's own with. Raises InputError."""
-    named = [Hostname.parse(each) for each in hosts]
+    named = [Hostname.parse(host) for host in hosts]
     if len(named) > _MOST_HOSTS:
         raise InputError(f"two registries are compared, and {len(named)} were named", hint="name one or two of them")
     if not named:
@@ -77,19 +77,22 @@ async def compare_files(
             )
     only = replace(options, sources=(ORIGINS,), base="")
     result = await audit_files(sides, only, runtime, report)
-    reviews = {each.path: each.review for each in result.files}
+    reviews = {file.path: file.review for file in result.files}
     compared = []
     for number, lock_file in enumerate(given):
         first, second = (reviews[f"{number} {side}"] for side in (0, 1))
         both = zip(first.providers if first else (), second.providers if second else (), strict=True)
-        locked = [each.address for each in lock_file.providers if registries.of(each.address) is not None]
+        locked = [provider.address for provider in lock_file.providers if registries.of(provider.address) is not None]
         compared.append(
             ComparedFile(
                 path=lock_file.path,
                 comparisons=tuple(
-                    compare_registries(one, other, address) for (one, other), address in zip(both, locked, strict=True)
+                    compare_registries(provider, other, address)
+                    for (provider, other), address in zip(both, locked, strict=True)
                 ),
-                passed_over=tuple(each.address for each in lock_file.providers if each.address not in locked),
+                passed_over=tuple(
+                    provider.address for provider in lock_file.providers if provider.address not in locked
+                ),
             )
         )
     return tuple(compared)

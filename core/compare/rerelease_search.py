@@ -45,14 +45,16 @@ async def find_rereleases(
 
     None where nothing is kept, or where all is to be had anew, and there is no journal.
     """
-    return await rereleases_of((each for review in reviews for each in review.providers), options, runtime, journal)
+    return await rereleases_of(
+        (provider for review in reviews for provider in review.providers), options, runtime, journal
+    )
 
 
 async def rereleases_of(
     providers: Iterable[ProviderReview], options: AuditOptions, runtime: Runtime, journal: Sequence[JournalLine] = ()
 ) -> tuple[Rerelease, ...]:
     """The same of some providers."""
-    wondered = [one for each in providers if (one := wondered_at(each)) is not None]
+    wondered = [one for provider in providers if (one := wondered_at(provider)) is not None]
     folder, state = (runtime.cache_folder, runtime.state_folder) if options.keep_cache else (None, None)
     if not wondered or ((folder is None or state is None) and not journal):
         return ()
@@ -65,7 +67,7 @@ async def rereleases_of(
         told: dict[object, Rerelease] = {}
         for each in wondered:
             found = await finder.of(each, at_most=_MOST - len(told))
-            told |= {(one.address, one.version, one.old): one for one in found}
+            told |= {(rerelease.address, rerelease.version, rerelease.old): rerelease for rerelease in found}
     return tuple(told.values())
 
 
@@ -123,7 +125,7 @@ class _Finder:
             new=None,
             given_out=() if known is None else tuple(known.givers.items()),
             states=tuple(
-                OriginState(on=each.on, had_the_old=old in each.hashes, signers=each.signers) for each in states
+                OriginState(on=state.on, had_the_old=old in state.hashes, signers=state.signers) for state in states
             ),
             signers_now=signers_of(audit),
             sightings=seen,

@@ -37,8 +37,8 @@ def registry_lines(files: Iterable[ComparedFile]) -> Iterator[str]:
             yield f"{file.path}: it locks no provider of the registries that are compared"
         else:
             yield f"{file.path}: {IN_WORDS[file.exit_code]}"
-        for each in file.comparisons:
-            yield from (f"  {line}" for line in _comparison(each))
+        for comparison in file.comparisons:
+            yield from (f"  {line}" for line in _comparison(comparison))
         for address in file.passed_over:
             yield f"  · {address} is of another registry, and was not compared"
 
@@ -47,7 +47,7 @@ def _comparison(compared: RegistryComparison) -> Iterator[str]:
     first, second = compared.first, compared.second
     yield f"{compared.locked} {compared.version}: {first.host} and {second.host}"
     if compared.there is not Likeness.SAME:
-        yield from (f"  {outcome_line(each)}" for each in (first, second))
+        yield from (f"  {outcome_line(registry)}" for registry in (first, second))
     else:
         yield f"  {platforms_line(compared)}"
         yield f"  {signers_line(compared)}"
@@ -84,7 +84,7 @@ def platforms_line(compared: RegistryComparison) -> str:
 
 def signers_line(compared: RegistryComparison) -> str:
     """Whether the same keys signed at both."""
-    first, second = (", ".join(sorted(each.signers)) or "nobody" for each in (compared.first, compared.second))
+    first, second = (", ".join(sorted(registry.signers)) or "nobody" for registry in (compared.first, compared.second))
     if compared.signers is Likeness.SAME:
         return f"✓ the same signers: {first}" if compared.first.signers else "· signed at neither"
     return f"✗ other signers: {first} at {compared.first.host}, {second} at {compared.second.host}"
@@ -95,7 +95,7 @@ def package_lines(compared: RegistryComparison, *, skip_same: bool = False) -> I
     for standing in PackageComparison:
         if skip_same and standing is PackageComparison.SAME_BYTES:
             continue
-        found = [each.platform for each in compared.packages if each.standing is standing]
+        found = [package.platform for package in compared.packages if package.standing is standing]
         if found and standing not in {PackageComparison.ONLY_FIRST, PackageComparison.ONLY_SECOND}:
             mark = _PACKAGE_MARKS.get(standing, "✗")
             named = "" if standing is PackageComparison.SAME_BYTES else f": {platforms_named(found)}"
@@ -105,13 +105,13 @@ def package_lines(compared: RegistryComparison, *, skip_same: bool = False) -> I
 def hash_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iterator[str]:
     """Which locked hashes hold at both, and which do not."""
     for standing in Likeness:
-        found = [each for each in compared.hashes if each.standing is standing]
+        found = [hash_ for hash_ in compared.hashes if hash_.standing is standing]
         if not found or (skip_same and standing is Likeness.SAME):
             continue
         if standing is Likeness.SAME:
             yield f"✓ {counted(len(found), 'locked hash', 'locked hashes')}, the same bytes at both"
         else:
-            yield from (f"{MARKS[standing]} {hash_line(each, compared)}" for each in found)
+            yield from (f"{MARKS[standing]} {hash_line(moved_hash, compared)}" for moved_hash in found)
 
 
 def hash_line(moved: MovedHash, compared: RegistryComparison) -> str:
@@ -122,6 +122,6 @@ def hash_line(moved: MovedHash, compared: RegistryComparison) -> str:
 
 def platforms_named(platforms: Iterable[Platform]) -> str:
     """Platforms by name, or the first of them and how many more there are."""
-    names = [str(each) for each in sorted(platforms)]
+    names = [str(platform) for platform in sorted(platforms)]
     more = f" and {len(names) - _NAMED} more" if len(names) > _NAMED else ""
     return f"{', '.join(names[:_NAMED])}{more}"

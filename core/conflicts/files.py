@@ -50,7 +50,7 @@ class ConflictFilesOnDisk:
         edited = sources != self._place.sources_for(self._options)
         options = replace(self._options, sources=sources if edited else self._options.sources, platforms=platforms)
         result = await audit_files(loaded, options, self._place, ignore)
-        return tuple(each.review for each in result.files if each.review is not None)
+        return tuple(file.review for file in result.files if file.review is not None)
 
     def resolved(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: Choices) -> ResolvedFile:
         """What becomes of the file."""

@@ -163,13 +163,13 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
         entry = provider.entry
         return cls(
             address=str(provider.address),
-            sides=[CandidateJson.of(each) for each in provider.candidates],
+            sides=[CandidateJson.of(candidate) for candidate in provider.candidates],
             version=str(provider.version),
             why=provider.why,
             resolved=entry is not None,
             constraints="" if entry is None else entry.constraints,
             hashes=[] if entry is None else hashes_json(entry.hash_set),
-            left_out=[LeftOutHashJson.of(each) for each in provider.left_out],
+            left_out=[LeftOutHashJson.of(out_hash) for out_hash in provider.left_out],
             notes=list(provider.notes),
         )
 
@@ -203,12 +203,12 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             conflict=found.conflict.kind,
             exit_code=worst((code_for(unusable=bool(told)), made.exit_code)),
             written=written,
-            hunks=[HunkJson.of(each) for each in found.conflict.hunks],
-            sides=[SideJson.of(each) for each in found.conflict.sides],
-            providers=[ResolvedProviderJson.of(each) for each in found.providers],
-            alike=[str(each.address) for each in found.alike],
+            hunks=[HunkJson.of(hunk) for hunk in found.conflict.hunks],
+            sides=[SideJson.of(side) for side in found.conflict.sides],
+            providers=[ResolvedProviderJson.of(provider) for provider in found.providers],
+            alike=[str(provider.address) for provider in found.alike],
             difference=_bounded(list(map(diff_line, lines))),
-            problems=[ProblemJson.of(each) for each in told],
+            problems=[ProblemJson.of(problem) for problem in told],
         )
 
     @classmethod
@@ -225,7 +225,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             providers=[],
             alike=[],
             difference=[],
-            problems=[ProblemJson.of(each) for each in told],
+            problems=[ProblemJson.of(problem) for problem in told],
         )
 
 
@@ -253,7 +253,7 @@ def json_resolution(
     document = ResolutionJson(
         tool=ToolJson(version=version),
         exit_code=exit_code,
-        sources=[SourceJson.of(each) for each in result.sources],
+        sources=[SourceJson.of(source) for source in result.sources],
         lock_files=list(files.values()),
     )
     return json_text(document)

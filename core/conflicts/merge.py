@@ -138,14 +138,16 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
     @property
     def open(self) -> bool:
         """Whether what is left out was not checked, so that nobody knows whether it belongs in."""
-        return any(each.row.verdict is Verdict.UNCHECKED and not each.other_version for each in self.left_out)
+        return any(
+            out_hash.row.verdict is Verdict.UNCHECKED and not out_hash.other_version for out_hash in self.left_out
+        )
 
 
 def in_conflict(candidates: Sequence[Candidate], sides: Sequence[str]) -> bool:
     """Whether the sides do not all say the same of a provider, each in one block; `sides` names the whole ones."""
-    if [each.side for each in candidates] != list(sides):
+    if [candidate.side for candidate in candidates] != list(sides):
         return True
-    return any(content(each.entry) != content(candidates[0].entry) for each in candidates)
+    return any(content(candidate.entry) != content(candidates[0].entry) for candidate in candidates)
 
 
 def chosen_version(candidates: Iterable[Candidate], choices: Choices) -> tuple[Version, str]:
@@ -154,9 +156,9 @@ def chosen_version(candidates: Iterable[Candidate], choices: Choices) -> tuple[V
     A side that was named for all providers has no say in those that it does not lock. Raises InputError for a side or a
     version that was named for one provider and that it does not have.
     """
-    by_side = {each.side: each.entry.version for each in candidates}
-    versions = sorted(set(by_side.values()), key=lambda each: (each.order_key, each.metadata))
-    address = next(each.entry.address for each in candidates)
+    by_side = {candidate.side: candidate.entry.version for candidate in candidates}
+    versions = sorted(set(by_side.values()), key=lambda version: (version.order_key, version.metadata))
+    address = next(candidate.entry.address for candidate in candidates)
     taken, named = choices.taken(address)
     if isinstance(taken, Version) and taken in versions:
         return taken, "the version that was chosen"
@@ -179,12 +181,12 @@ def merged_entry(
 
     Its constraints are what the configuration has `asked`, and where that is not known those of a side.
     """
-    of_version = [each for each in candidates if each.entry.version == version]
+    of_version = [candidate for candidate in candidates if candidate.entry.version == version]
     taken, _ = choices.taken(of_version[0].entry.address)
-    first = next((each for each in of_version if each.side == taken), of_version[0]).entry
+    first = next((candidate for candidate in of_version if candidate.side == taken), of_version[0]).entry
     hashes: dict[Hash, LockedHash] = {}
-    for each in (*of_version, *candidates):
-        for locked in each.entry.hashes:
+    for candidate in (*of_version, *candidates):
+        for locked in candidate.entry.hashes:
             hashes.setdefault(locked.hash, locked)
     constraints = first.constraints if asked is None else asked
     return replace(
@@ -203,9 +205,11 @@ def resolve_provider(
     left = tuple(
         LeftOutHash(
             row=row,
-            sides=tuple(each.side for each in candidates if row.hash in each.entry.hash_set),
+            sides=tuple(candidate.side for candidate in candidates if row.hash in candidate.entry.hash_set),
             other_version=all(
-                row.hash not in each.entry.hash_set for each in candidates if each.entry.version == version
+                row.hash not in candidate.entry.hash_set
+                for candidate in candidates
+                if candidate.entry.version == version
             ),
         )
         for row in locked
@@ -241,13 +245,15 @@ def _restrict_addition(row: HashRow, candidates: Sequence[Candidate], version: V
 
 def _in_order(entry: LockedProvider, kept: Iterable[HashRow]) -> list[LockedHash]:
     confirmed = {row.hash for row in kept}
-    return sorted((each for each in entry.hashes if each.hash in confirmed), key=lambda each: each.hash.text)
+    return sorted(
+        (hash_ for hash_ in entry.hashes if hash_.hash in confirmed), key=lambda locked_hash: locked_hash.hash.text
+    )
 
 
 def _about_constraints(candidates: Iterable[Candidate], entry: LockedProvider, asked: str | None) -> Iterator[str]:
     """Where the sides record different ones and nobody knows which are right, or the version is not allowed."""
-    of_version = [each for each in candidates if each.entry.version == entry.version]
-    recorded = {each.entry.constraints: each.side for each in of_version}
+    of_version = [candidate for candidate in candidates if candidate.entry.version == entry.version]
+    recorded = {candidate.entry.constraints: candidate.side for candidate in of_version}
     if asked is None and len(recorded) > 1:
         said = " and ".join(f"“{text}” by {side}" for text, side in recorded.items())
         yield f"the sides record other constraints, {said}; init records those of the configuration again"
@@ -257,7 +263,7 @@ def _about_constraints(candidates: Iterable[Candidate], entry: LockedProvider, a
 
 def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -> Iterator[str]:
     """Platforms of which only another version had an `h1`."""
-    before = _platforms(row for each in candidates for row in each.review.rows if row.locked)
+    before = _platforms(row for candidate in candidates for row in candidate.review.rows if row.locked)
     for lost in sorted(before - _platforms(kept)):
         yield Hint(
             f"no h1 of {lost} is locked any more; “lockwarden lock --platform {lost}” adds it",

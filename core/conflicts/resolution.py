@@ -41,12 +41,12 @@ class Resolution(Struct, frozen=True, kw_only=True):
     @property
     def unresolved(self) -> tuple[ResolvedProvider, ...]:
         """Those of which nothing is confirmed; while there is one, nothing is written."""
-        return tuple(each for each in self.providers if each.entry is None)
+        return tuple(provider for provider in self.providers if provider.entry is None)
 
     @property
     def entries(self) -> tuple[LockedProvider, ...]:
         """All that the resolved file locks."""
-        return (*self.alike, *(each.entry for each in self.providers if each.entry is not None))
+        return (*self.alike, *(provider.entry for provider in self.providers if provider.entry is not None))
 
     def next_lock_file(self, second_reader: SecondReader) -> bytes:
         """The bytes of the resolved file. Only for one of which nothing is unresolved. Raises LockFileEditError."""
@@ -59,8 +59,10 @@ class Resolution(Struct, frozen=True, kw_only=True):
         asked. So is a hash that was left out because nobody knows of it.
         """
         codes = [
-            code_for(objected=each.refused or (each.entry is None and not each.open), incomplete=each.open)
-            for each in self.providers
+            code_for(
+                objected=provider.refused or (provider.entry is None and not provider.open), incomplete=provider.open
+            )
+            for provider in self.providers
         ]
         return worst(codes if after is None else (*codes, after.exit_code))
 
@@ -79,13 +81,13 @@ def resolution(
     """Resolve a file whose sides were all audited; `reviews` are theirs. Raises InputError as `chosen_version` does."""
     by_address: defaultdict[ProviderAddress, list[tuple[int, Candidate]]] = defaultdict(list)
     for number, (side, review) in enumerate(zip(conflict.sides, reviews, strict=True)):
-        for each in review.providers:
-            by_address[each.address].append((number, Candidate(side=side.name, review=each)))
-    whole = tuple(each.name for each in conflict.sides if each.layer == 1)
+        for provider in review.providers:
+            by_address[provider.address].append((number, Candidate(side=side.name, review=provider)))
+    whole = tuple(conflict_side.name for conflict_side in conflict.sides if conflict_side.layer == 1)
     providers, alike = [], []
     for address in sorted(by_address, key=lambda each: each.sort_key):
         found = by_address[address]
-        candidates = tuple(each for _, each in found)
+        candidates = tuple(candidate for _, candidate in found)
         if not in_conflict(candidates, whole):
             alike.append(candidates[0].entry)
             continue
@@ -102,7 +104,7 @@ def resolution(
 
 def refuse_unknown(choices: Choices, conflicts: Iterable[ConflictedLockFile]) -> None:
     """Raises InputError for a choice of a provider that no side of any file locks, if there is anything to resolve."""
-    sides = (side for each in conflicts for side in each.sides)
+    sides = (side for conflict in conflicts for side in conflict.sides)
     known = dict.fromkeys(str(entry.address) for side in sides for entry in side.lock_file.providers)
     for name in choices.of if known else ():
         if not any(f"/{each}".endswith(f"/{name}") for each in known):

@@ -38,7 +38,7 @@ def resolution_lines(made: ResolvedFile) -> Iterator[str]:
         yield from provider_lines(provider)
     yield ""
     if made.after is None:
-        names = ", ".join(str(each.address) for each in found.unresolved)
+        names = ", ".join(str(resolved_provider.address) for resolved_provider in found.unresolved)
         refused = any(provider.refused for provider in found.unresolved)
         yield f"Nothing can be written: {'no acceptable hash for' if refused else 'nothing is confirmed of'} {names}"
         return
@@ -54,7 +54,7 @@ def conflict_words(conflict: ConflictedLockFile) -> str:
     """How several sides came into the file, and where that is seen."""
     if conflict.kind is not ConflictKind.MARKERS:
         return conflict.kind.label
-    places = [f"{each.first}-{each.last}" for each in conflict.hunks]
+    places = [f"{hunk.first}-{hunk.last}" for hunk in conflict.hunks]
     more = f" and {len(places) - _NAMED} more" if len(places) > _NAMED else ""
     return f"{conflict.kind.label} at lines {', '.join(places[:_NAMED])}{more}"
 
@@ -62,8 +62,8 @@ def conflict_words(conflict: ConflictedLockFile) -> str:
 def provider_lines(provider: ResolvedProvider) -> Iterator[str]:
     """One provider: what each side locks, what is taken, and what is left out of it and why."""
     yield str(provider.address)
-    for each in provider.candidates:
-        yield f"  {candidate_line(each)}"
+    for candidate in provider.candidates:
+        yield f"  {candidate_line(candidate)}"
     yield f"  {taken_line(provider)}"
     for text in left_out_lines(provider):
         yield f"    {text}"
@@ -81,7 +81,7 @@ def candidate_line(candidate: Candidate) -> str:
 def verdict_words(rows: Iterable[HashRow]) -> str:
     """How many hashes have which verdict, the loudest first."""
     counts: Mapping[Verdict, int] = Counter(row.verdict for row in rows)
-    return ", ".join(f"{GLYPHS[each]} {counts[each]} {each}" for each in Verdict if counts.get(each))
+    return ", ".join(f"{GLYPHS[verdict]} {counts[verdict]} {verdict}" for verdict in Verdict if counts.get(verdict))
 
 
 def taken_line(provider: ResolvedProvider) -> str:
@@ -97,12 +97,12 @@ def taken_line(provider: ResolvedProvider) -> str:
 def left_out_lines(provider: ResolvedProvider) -> Iterator[str]:
     """What some side has and the entry has not: what nobody vouches for one by one, the rest as a number."""
     usual = 0
-    for each in provider.left_out:
-        if each.other_version:
+    for out_hash in provider.left_out:
+        if out_hash.other_version:
             usual += 1
             continue
-        yield f"left out: {row_line(each.row)}, of {' and '.join(each.sides)}"
-        yield from (f"  {line}" for line in reason_lines(each.row.reasons))
+        yield f"left out: {row_line(out_hash.row)}, of {' and '.join(out_hash.sides)}"
+        yield from (f"  {line}" for line in reason_lines(out_hash.row.reasons))
     if usual:
         yield f"left out: {counted(usual, 'hash', 'hashes')} of another version"
 

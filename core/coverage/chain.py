@@ -78,10 +78,10 @@ def chain_of(
     chain = _Chain(
         version=str(entry.version),
         methods=methods,
-        lists={each.source.id: _list_of(each) for each in methods},
+        lists={method.source.id: _list_of(method) for method in methods},
         cells={(cell.platform, cell.source): cell for cell in cells},
     )
-    return tuple(chain.verdict(each) for each in sorted(frozenset(platforms), key=by_popularity))
+    return tuple(chain.verdict(platform) for platform in sorted(frozenset(platforms), key=by_popularity))
 
 
 def _unknown_to(client: Client, source_answer: SourceAnswer) -> bool:
@@ -95,7 +95,7 @@ def _list_of(source_answer: SourceAnswer) -> _List:
         case Outcome.ANSWERED:
             return (
                 _List.ENDS
-                if any(each.code == ProblemCode.VERSIONS_INVALID for each in source_answer.problems)
+                if any(problem.code == ProblemCode.VERSIONS_INVALID for problem in source_answer.problems)
                 else _List.NAMES_IT
             )
         case Outcome.NOT_THERE if source_answer.ended_at is Stage.DISCOVERY and source_answer.source.is_origin:
@@ -112,7 +112,7 @@ def _list_of(source_answer: SourceAnswer) -> _List:
 
 def _only_ours(source_answer: SourceAnswer) -> bool:
     """Whether it failed by a rule that no client has, so that a client may get further."""
-    return any(each.code in OWN_REFUSALS for each in source_answer.problems)
+    return any(problem.code in OWN_REFUSALS for problem in source_answer.problems)
 
 
 class _Chain(Struct, frozen=True, kw_only=True):
@@ -140,10 +140,10 @@ class _Chain(Struct, frozen=True, kw_only=True):
         return _nowhere(platform, f"no method has a package of version {self.version} for this platform")
 
     def _with(self, answer: _List) -> Iterator[SourceAnswer]:
-        return (each for each in self.methods if self.lists[each.source.id] is answer)
+        return (method for method in self.methods if self.lists[method.source.id] is answer)
 
     def _details(self) -> str:
-        return "".join(f"; {each.detail}" for each in self.methods if each.detail)
+        return "".join(f"; {method.detail}" for method in self.methods if method.detail)
 
     def _met(self, source_answer: SourceAnswer, platform: Platform) -> ChainVerdict | None:
         """What the client meets at a method; None where it goes on to the next one."""
@@ -251,4 +251,6 @@ def _open(platform: Platform, source_answer: SourceAnswer) -> ChainVerdict:
 
 
 def _detail(source_answer: SourceAnswer) -> str:
-    return source_answer.detail or next((each.message for each in source_answer.problems), "it gives no usable answer")
+    return source_answer.detail or next(
+        (problem.message for problem in source_answer.problems), "it gives no usable answer"
+    )

@@ -91,4 +91,4 @@ class Allowed(Struct, frozen=True):
 def _any_passes(checks: Iterable[Check]) -> Check:
     """One match is enough."""
     found = frozenset(checks)
-    return next((each for each in (Check.PASSES, Check.OPEN) if each in found), Check.FAILS)
+    return next((check for check in (Check.PASSES, Check.OPEN) if check in found), Check.FAILS)

@@ -71,7 +71,7 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
         """The worst standing of the chain, or of any cell; UNUSED when no package would be installed from any."""
         order = list(Installability)
         if self.chain:
-            return min((each.standing for each in self.chain), key=order.index)
+            return min((verdict.standing for verdict in self.chain), key=order.index)
         return min((cell.standing for row in self.rows for cell in row), key=order.index, default=Installability.UNUSED)
 
     @property
@@ -82,7 +82,8 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
         """
         if self.chain:
             return "; ".join(
-                f"{each.platform} by the configured methods: {each.label}, {each.reason}" for each in self.chain
+                f"{verdict.platform} by the configured methods: {verdict.label}, {verdict.reason}"
+                for verdict in self.chain
             )
         by_standing: defaultdict[Installability, list[Coverage]] = defaultdict(list)
         for row in self.rows:

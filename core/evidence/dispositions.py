@@ -103,9 +103,9 @@ def summarize(dispositions: Iterable[HashDisposition], *, promise_kept: bool) ->
     a mirror that promises none, makes nothing verified in the client's sense.
     """
     known = tuple(dispositions)
-    if any(each.signed_by_gpg_key_ids for each in known):
+    if any(disposition.signed_by_gpg_key_ids for disposition in known):
         return Summary.SIGNED
-    if any(each.reported_by_registry for each in known):
+    if any(disposition.reported_by_registry for disposition in known):
         return Summary.SIGNING_SKIPPED
     if promise_kept:
         return Summary.VERIFIED_CHECKSUM

@@ -126,10 +126,10 @@ class Watch(Struct):
 
     def moment(self, now: float) -> Pulse:
         """What is to be told now."""
-        packages = [each for each in self._requests.values() if each.is_package]
-        unknown = any(each.total is None for each in packages)
-        received = self._arrived + sum(each.received for each in packages)
-        begun = self._arrived + sum(each.total or 0 for each in packages)
+        packages = [request for request in self._requests.values() if request.is_package]
+        unknown = any(package.total is None for package in packages)
+        received = self._arrived + sum(package.received for package in packages)
+        begun = self._arrived + sum(package.total or 0 for package in packages)
         over = min(_OVER, now - self.begun)
         lately = sum(size for at, size in self._samples if at > now - _OVER)
         due = sorted(((at, each) for at, each in self._again.values() if at > now), key=itemgetter(0))
@@ -149,11 +149,11 @@ class Watch(Struct):
 
     def _silent(self, now: float) -> Iterator[Silent]:
         told: set[str] = set()
-        for each in sorted(self._requests.values(), key=lambda request: request.heard):
-            seconds = now - each.heard
-            if seconds >= PATIENCE and each.host not in told:
-                told.add(each.host)
-                yield Silent(host=each.host, stage=each.stage, seconds=seconds)
+        for request in sorted(self._requests.values(), key=lambda request: request.heard):
+            seconds = now - request.heard
+            if seconds >= PATIENCE and request.host not in told:
+                told.add(request.host)
+                yield Silent(host=request.host, stage=request.stage, seconds=seconds)
 
 
 def pulse_in_words(pulse: Pulse) -> Iterator[str]:

@@ -104,7 +104,7 @@ class PackageFacts(Struct, frozen=True, kw_only=True):
     @property
     def h1s(self) -> frozenset[Hash]:
         """The `h1` hashes of the package, one where archive and directory agree."""
-        return frozenset(each for each in (self.h1_archive, self.h1_directory) if each is not None)
+        return frozenset(hash_ for hash_ in (self.h1_archive, self.h1_directory) if hash_ is not None)
 
     @property
     def hashes(self) -> frozenset[Hash]:
@@ -198,7 +198,7 @@ class SourceAnswer(Struct, frozen=True, kw_only=True):
 
     def package(self, platform: Platform) -> PackageFacts | None:
         """The facts about one platform's package, or None when it was not asked for."""
-        return next((each for each in self.packages if each.platform == platform), None)
+        return next((package for package in self.packages if package.platform == platform), None)
 
 
 class Audit(Struct, frozen=True, kw_only=True, dict=True):

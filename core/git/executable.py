@@ -61,7 +61,7 @@ _SETTINGS: Final = (
     "user.useConfigOnly=true",  # a guessed name is no identity
     "core.commitGraph=false",  # says again what commits say of their parents, and nobody holds it against them
 )
-_OPTIONS: Final = ("--no-pager", "--literal-pathspecs", *(part for each in _SETTINGS for part in ("-c", each)))
+_OPTIONS: Final = ("--no-pager", "--literal-pathspecs", *(part for setting in _SETTINGS for part in ("-c", setting)))
 _BARE: Final = ("-c", "safe.bareRepository=all")
 """For a folder that was named as a repository, or found where nobody commits anything. Whose it is still counts."""
 

@@ -66,7 +66,7 @@ def earlier_states(
     found: dict[str, PastRevision] = {}
     for first in range(0, len(commits), _AT_ONCE):
         some = commits[first : first + _AT_ONCE]
-        there, _ = git.reader.look_up(git, [f"{each.id}:{name}" for each in some], doing=doing)
+        there, _ = git.reader.look_up(git, [f"{revision.id}:{name}" for revision in some], doing=doing)
         for commit, known in zip(some, there, strict=True):
             if known is None or known.kind != _BLOB or len(found) >= limit:
                 return tuple(found.values())

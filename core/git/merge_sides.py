@@ -55,7 +55,7 @@ def _both(git: Git, names: list[str], coming: str, here: str = "this branch") ->
     own_name = current_branch(git) or ours.short
     return (
         Side(label=f"{own_name}, {here}", revision=ours),
-        *(Side(label=f"{_name_of(git, each)}, {coming}", revision=each) for each in theirs),
+        *(Side(label=f"{_name_of(git, revision)}, {coming}", revision=revision) for revision in theirs),
     )
 
 

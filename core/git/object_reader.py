@@ -122,7 +122,7 @@ class ObjectReader:
 
 
 def _lines(names: Sequence[str]) -> bytes:
-    return "".join(f"{each}\n" for each in names).encode("utf-8", "surrogateescape")
+    return "".join(f"{name}\n" for name in names).encode("utf-8", "surrogateescape")
 
 
 def _known(line: bytes) -> Known | None:

@@ -62,7 +62,7 @@ def full_name(git: Git, name: str, id_: str) -> str:
     if not meanings:
         # Nothing that anyone could push: a note of git's own, or one of another working tree.
         return _symbolic(git, name)
-    if len({each.commit for each in meanings}) > 1 or (len(meanings) > 1 and rest.startswith("@{")):
+    if len({commit.commit for commit in meanings}) > 1 or (len(meanings) > 1 and rest.startswith("@{")):
         raise _several(head, meanings)
     if not _is_expected(git, head, meanings):
         raise _another(head, meanings)
@@ -130,7 +130,7 @@ def _is_note(git: Git, name: str, doing: str) -> bool:
 
 def _is_expected(git: Git, name: str, meanings: Sequence[NamedCommit]) -> bool:
     """Whether a name stands for what it looks like: a tag `origin/main` is not that branch of `origin`."""
-    full = {each.full for each in meanings}
+    full = {commit.full for commit in meanings}
     first, slash, _ = name.partition("/")
     if name.startswith(_REFS):
         return name in full
@@ -145,7 +145,7 @@ def _is_expected(git: Git, name: str, meanings: Sequence[NamedCommit]) -> bool:
         # Without the local branch, people mean the one of a remote.
         branches = [each for each in _existing(git, [f"refs/remotes/*/{name}"], doing) if each]
         there = {meaning.commit for ref in branches for meaning in _meaning(git, ref, doing)}
-        return there <= {each.commit for each in meanings}
+        return there <= {commit.commit for commit in meanings}
     return True
 
 
@@ -181,18 +181,18 @@ def _symbolic(git: Git, name: str) -> str:
 
 def _listed(meanings: Sequence[NamedCommit]) -> str:
     return ", ".join(
-        reveal(each.full)
-        if each.is_id
-        else f"{reveal(each.full)} ({each.commit[:12]})"
-        if OBJECT_ID.fullmatch(each.commit)
-        else f"{reveal(each.full)} (no commit)"
-        for each in meanings
+        reveal(commit.full)
+        if commit.is_id
+        else f"{reveal(commit.full)} ({commit.commit[:12]})"
+        if OBJECT_ID.fullmatch(commit.commit)
+        else f"{reveal(commit.full)} (no commit)"
+        for commit in meanings
     )
 
 
 def _likeliest(meanings: Sequence[NamedCommit]) -> str:
     """The full name that people most likely mean: a branch of a remote, else what git would take."""
-    found = (each.full for each in meanings if each.full.startswith("refs/remotes/"))
+    found = (commit.full for commit in meanings if commit.full.startswith("refs/remotes/"))
     return reveal(next(found, meanings[0].full))
 
 

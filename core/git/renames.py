@@ -48,10 +48,10 @@ def source_of(
     doing = f"look for a renamed file at {commit[:12]}"
     same_bytes = {object_id("blob", data, like=commit) for data in (now, with_line_feeds(now))} if now else set()
     candidates = _files(git, commit, names={_name(path)}, ids=same_bytes, doing=doing)
-    kept = still_there([each.path for each in candidates])
+    kept = still_there([candidate.path for candidate in candidates])
     gone = sorted(
-        (each for each in candidates if each.path != path and each.path not in kept),
-        key=lambda each: (each.id not in same_bytes, *_distance(each.path, path)),
+        (candidate for candidate in candidates if candidate.path != path and candidate.path not in kept),
+        key=lambda candidate: (candidate.id not in same_bytes, *_distance(candidate.path, path)),
     )
     if gone and gone[0].id in same_bytes:
         return gone[0].path
@@ -61,12 +61,12 @@ def source_of(
 def paths_at(git: Git, commit: str, paths: Collection[bytes]) -> set[bytes]:
     """Which of these paths are regular files at a commit. Raises GitError."""
     found = _files(git, commit, names={_name(path) for path in paths}, doing=f"list the files of {commit[:12]}")
-    return {each.path for each in found}.intersection(paths)
+    return {candidate.path for candidate in found}.intersection(paths)
 
 
 def files_named(git: Git, commit: str, name: bytes) -> set[bytes]:
     """The paths of the regular files of a commit that have this name, in whatever folder. Raises GitError."""
-    return {each.path for each in _files(git, commit, names={name}, doing=f"list the files of {commit[:12]}")}
+    return {candidate.path for candidate in _files(git, commit, names={name}, doing=f"list the files of {commit[:12]}")}
 
 
 def similarity(one: bytes, other: bytes) -> float:
@@ -92,7 +92,7 @@ def _files(
         for head, _, path in (line.partition(b"\t") for line in lines)
         if head.startswith(_REGULAR)
     ]
-    return [each for each in found if _name(each.path) in names or each.id in ids]
+    return [candidate for candidate in found if _name(candidate.path) in names or candidate.id in ids]
 
 
 def _lines_with(listing: bytes, mark: bytes) -> Iterator[bytes]:

@@ -48,7 +48,7 @@ class Reach(Struct, frozen=True):
                     from lockwarden.core.system.lock_file_search import FoundLockFile, files_below
 
                     found = (each for each in files_below(path) if isinstance(each, FoundLockFile))
-                    roots.update(root for each in found for root in _trees_around(each.path))
+                    roots.update(root for file in found for root in _trees_around(file.path))
         return cls(tuple(sorted(roots)))
 
     def entered(self, path: str | PurePath, directory: str | PurePath) -> Entered | None:

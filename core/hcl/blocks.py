@@ -74,7 +74,7 @@ class BlockReader:
                 hint="put something between the brackets" + ("" if required else ", or leave the setting out"),
             )
             return None
-        texts = (self._text(each, name, "texts in quotation marks") for each in value.elements)
+        texts = (self._text(element, name, "texts in quotation marks") for element in value.elements)
         return tuple(text for text in texts if text is not None)
 
     def truth(self, name: str, *, required: bool = False) -> bool | None:
@@ -172,7 +172,7 @@ def _block(item: HclItem, kinds: Mapping[str, BlockKind], diagnostics: BlockDiag
     if item.assigned or not isinstance(item.value, HclBody):
         diagnostics.add(item.line, f"{item.name} is a block and takes no equals sign", hint="leave the = out")
         return None
-    if len(item.labels) != (1 if kind.label else 0) or not all(each.strip() for each in item.labels):
+    if len(item.labels) != (1 if kind.label else 0) or not all(label.strip() for label in item.labels):
         wanted = f"one label, {kind.label}, in quotation marks" if kind.label else "no label"
         diagnostics.add(item.line, f"the block {item.name} takes {wanted}")
         return None

@@ -121,8 +121,8 @@ class _Checker:
 
     def _duplicate(self, address: ProviderAddress, second: BlockNode) -> None:
         """One complaint of all blocks of a provider, at the second; clients complain of each but the first."""
-        alike = (each for each in self._blocks if each.type == "provider")
-        places = (each.start for each in alike if [label.value for label in each.labels] == [str(address)])
+        alike = (block for block in self._blocks if block.type == "provider")
+        places = (node.start for node in alike if [label.value for label in node.labels] == [str(address)])
         lines = [str(self._diagnostics.lines.line_of(place)) for place in places]
         times = "twice" if len(lines) == _TWICE else f"{len(lines)} times"
         last = lines[-1] if len(lines) <= _NAMED else f"{len(lines) - _NAMED + 1} more"

@@ -159,10 +159,12 @@ def with_stages(
         )
     except LockFileInvalidError:
         return conflict
-    staged = {each.name: _by_address(each.lock_file) for each in stages.sides}
+    staged = {conflict_side.name: _by_address(conflict_side.lock_file) for conflict_side in stages.sides}
     sides = []
     for side in conflict.sides:
-        others = [_by_address(each.lock_file) for each in conflict.sides if each.name != side.name]
+        others = [
+            _by_address(conflict_side.lock_file) for conflict_side in conflict.sides if conflict_side.name != side.name
+        ]
         own = staged.get(side.name, {})
         providers = tuple(
             _as_staged(entry, own.get(entry.address), [each.get(entry.address) for each in staged.values()])
@@ -175,7 +177,7 @@ def with_stages(
 
 
 def _by_address(lock_file: LockFile) -> dict[ProviderAddress, LockedProvider]:
-    return {each.address: each for each in lock_file.providers}
+    return {provider.address: provider for provider in lock_file.providers}
 
 
 def _differs(entry: LockedProvider, other: LockedProvider | None) -> bool:
@@ -186,11 +188,11 @@ def _as_staged(
     entry: LockedProvider, staged: LockedProvider | None, both: Iterable[LockedProvider | None]
 ) -> LockedProvider:
     """The entry of a stage, with the lines of the file on disk as far as the same stands there."""
-    known = frozenset(hash_ for each in both if each is not None for hash_ in each.hash_set)
+    known = frozenset(hash_ for provider in both if provider is not None for hash_ in provider.hash_set)
     if staged is None or not entry.hash_set <= known:
         return entry
-    lines = {each.hash: each.line for each in entry.hashes}
-    hashes = tuple(replace(each, line=lines.get(each.hash, entry.line)) for each in staged.hashes)
+    lines = {hash_.hash: hash_.line for hash_ in entry.hashes}
+    hashes = tuple(replace(hash_, line=lines.get(hash_.hash, entry.line)) for hash_ in staged.hashes)
     return replace(staged, line=entry.line, hashes=hashes)
 
 
@@ -230,11 +232,12 @@ def _sides_of(
         lock_file, repeated = parse_repeated(encode(side.text), path=path, second_reader=second_reader, client=client)
     except LockFileInvalidError as error:
         told = tuple(
-            replace(each, line=side.place(each.line), message=f"{name}: {each.message}") for each in error.diagnostics
+            replace(diagnostic, line=side.place(diagnostic.line), message=f"{name}: {diagnostic.message}")
+            for diagnostic in error.diagnostics
         )
         raise LockFileInvalidError(path=path, diagnostics=told) from error
-    placed = replace(lock_file, providers=tuple(_placed(each, side) for each in lock_file.providers))
-    again = tuple(_placed(each, side) for each in repeated)
+    placed = replace(lock_file, providers=tuple(_placed(provider, side) for provider in lock_file.providers))
+    again = tuple(_placed(provider, side) for provider in repeated)
     for number, each in enumerate(_layers(placed, again), 1):
         named = name if number == 1 else f"{name}-{number}"
         yield ConflictSide(name=named, label=label, lock_file=each, layer=number)
@@ -243,26 +246,26 @@ def _sides_of(
 def _layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterator[LockFile]:
     """A lock file of the first blocks of all providers, one of the second ones, and so on."""
     yield first
-    seen = Counter(each.address for each in first.providers)
+    seen = Counter(provider.address for provider in first.providers)
     layers: dict[int, list[LockedProvider]] = {}
-    for each in repeated:
-        seen[each.address] += 1
-        if seen[each.address] > _MOST_BLOCKS:
+    for provider in repeated:
+        seen[provider.address] += 1
+        if seen[provider.address] > _MOST_BLOCKS:
             diagnostic = Diagnostic(
                 severity=Severity.ERROR,
                 summary=LockFileSummary.DUPLICATE_PROVIDER_LOCK,
-                message=f"{each.address} has more than {_MOST_BLOCKS} blocks, which is no merge's doing",
-                line=each.line,
+                message=f"{provider.address} has more than {_MOST_BLOCKS} blocks, which is no merge's doing",
+                line=provider.line,
                 hint="make the file anew with tofu init or terraform init",
             )
             raise LockFileInvalidError(path=first.path, diagnostics=(diagnostic,))
-        layers.setdefault(seen[each.address], []).append(each)
+        layers.setdefault(seen[provider.address], []).append(provider)
     for _, providers in sorted(layers.items()):
         yield replace(first, providers=tuple(providers))
 
 
 def _placed(entry: LockedProvider, side: SideText) -> LockedProvider:
-    hashes = tuple(replace(each, line=side.place(each.line)) for each in entry.hashes)
+    hashes = tuple(replace(hash_, line=side.place(hash_.line)) for hash_ in entry.hashes)
     return replace(entry, line=side.place(entry.line), hashes=hashes)
 
 

@@ -137,7 +137,7 @@ def _expected(provider: LockedProvider, change: HashChange | None) -> LockedProv
 
 def contents(providers: Iterable[LockedProvider]) -> list[tuple[object, ...]]:
     """What entries say, without lines and the order of their hashes, to be compared."""
-    return [content(each) for each in sorted(providers, key=lambda provider: provider.address.sort_key)]
+    return [content(provider) for provider in sorted(providers, key=lambda provider: provider.address.sort_key)]
 
 
 def content(provider: LockedProvider) -> tuple[object, ...]:

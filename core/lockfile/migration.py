@@ -46,20 +46,22 @@ def as_opentofu_reads(
     return replace(
         lock_file,
         providers=tuple(
-            replace(each, read_as=None if each.address in beside else read_as.get(each.address))
-            for each in lock_file.providers
+            replace(provider, read_as=None if provider.address in beside else read_as.get(provider.address))
+            for provider in lock_file.providers
         ),
         moved=tuple(
-            replace(each, beside_old=each.moved_from in beside)
-            for each in moved_entries(lock_file.providers)
-            if needed(each.address)
+            replace(provider, beside_old=provider.moved_from in beside)
+            for provider in moved_entries(lock_file.providers)
+            if needed(provider.address)
         ),
     )
 
 
 def as_it_stands(lock_file: LockFile) -> LockFile:
     """A lock file without what OpenTofu takes its entries for besides."""
-    return replace(lock_file, providers=tuple(replace(each, read_as=None) for each in lock_file.providers), moved=())
+    return replace(
+        lock_file, providers=tuple(replace(provider, read_as=None) for provider in lock_file.providers), moved=()
+    )
 
 
 def _moved(providers: tuple[LockedProvider, ...]) -> Iterator[tuple[LockedProvider, ProviderAddress]]:

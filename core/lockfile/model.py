@@ -79,7 +79,9 @@ class LockFile(Struct, frozen=True, kw_only=True, dict=True):
 
     def entry(self, address: ProviderAddress) -> LockedProvider | None:
         """What the client finds in it for this provider, or None."""
-        return self.provider(address) or next((each for each in self.moved if each.address == address), None)
+        return self.provider(address) or next(
+            (provider for provider in self.moved if provider.address == address), None
+        )
 
     def provider(self, address: ProviderAddress) -> LockedProvider | None:
         """The block of this provider, or None."""
@@ -88,4 +90,4 @@ class LockFile(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def _by_address(self) -> Mapping[ProviderAddress, LockedProvider]:
         """The first block of each provider."""
-        return {each.address: each for each in reversed(self.providers)}
+        return {provider.address: provider for provider in reversed(self.providers)}

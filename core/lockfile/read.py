@@ -73,7 +73,7 @@ def parse_repeated(
         _raise_for_errors([conflict], path)
     if (other := _no_lock_file(tree.body.blocks, lines)) is not None:
         _raise_for_errors([other], path)
-    noted = (each for each in found.diagnostics if not allowed or each.summary != _REPEATED)
+    noted = (diagnostic for diagnostic in found.diagnostics if not allowed or diagnostic.summary != _REPEATED)
     diagnostics = [*(_diagnostic(problem, lines) for problem in tree.problems), *noted]
     if not any(diagnostic.severity is Severity.ERROR for diagnostic in diagnostics):
         second_opinion = disagreement(text, tree, second_reader)
@@ -103,7 +103,7 @@ def client_of(text: str) -> Client:
 def named_client(text: str) -> Client | None:
     """The client that the comment at a file's top names, or None."""
     found = _HEADER.match(text[:_HEADER_SIZE])
-    return None if found is None else next(each for each in Client if each.command == found[1])
+    return None if found is None else next(client for client in Client if client.command == found[1])
 
 
 def client_named_in(data: bytes) -> Client | None:
@@ -113,8 +113,8 @@ def client_named_in(data: bytes) -> Client | None:
 
 def _no_lock_file(blocks: Sequence[BlockNode], lines: Lines) -> Diagnostic | None:
     """That the file is one of the configuration, or a policy, and locks nothing; None where it may be a lock file."""
-    other = next((each for each in blocks if each.type in _OF_OTHER_FILES), None)
-    locks = any(each.type == "provider" and any("/" in label.value for label in each.labels) for each in blocks)
+    other = next((block for block in blocks if block.type in _OF_OTHER_FILES), None)
+    locks = any(block.type == "provider" and any("/" in label.value for label in block.labels) for block in blocks)
     if other is None or locks:
         return None
     return Diagnostic(

@@ -79,7 +79,7 @@ def held_modules(
 
 def _lets_count(standards: Standards) -> bool:
     """Whether every policy of the base lets count what the change writes down."""
-    unreadable = any(each.code is ProblemCode.BASE_STANDARDS_UNREADABLE for each in standards.problems)
+    unreadable = any(problem.code is ProblemCode.BASE_STANDARDS_UNREADABLE for problem in standards.problems)
     return not unreadable and standards.policy.lets_changes_approve
 
 
@@ -90,8 +90,8 @@ async def review_modules(held: HeldModules, options: AuditOptions, runtime: Runt
     """
     listings = await _resolved(held.listings, options, runtime)
     listings = await check_added_entries(listings, options, runtime)
-    called = {(each.call.source, each.call.version) for listing in listings for each in listing.calls}
-    return ModuleReview(listings=listings, locks=tuple(_review_of(each, called) for each in held.locks))
+    called = {(call.call.source, call.call.version) for listing in listings for call in listing.calls}
+    return ModuleReview(listings=listings, locks=tuple(_review_of(lock, called) for lock in held.locks))
 
 
 def _review_of(found: FoundLock, called: Iterable[tuple[str, str]]) -> LockReview:
@@ -102,14 +102,14 @@ def _review_of(found: FoundLock, called: Iterable[tuple[str, str]]) -> LockRevie
         digest=hashlib.sha256(data).hexdigest() if data else "",
         revision=found.at_base,
         commit=found.commit,
-        changes=tuple(each for key, each in found.changes.items() if key not in known),
+        changes=tuple(change for key, change in found.changes.items() if key not in known),
     )
 
 
 async def _resolved(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[ModuleListing, ...]:
-    own = [replace(each, calls=tuple(_by_itself(call, each) for call in each.calls)) for each in listings]
+    own = [replace(listing, calls=tuple(_by_itself(call, listing) for call in listing.calls)) for listing in listings]
     if options.offline:
         return tuple(replace(each, calls=tuple(map(_unasked, each.calls))) for each in own)
     open_ones = [replace(each, calls=tuple(call for call in each.calls if call.resolution is None)) for each in own]
@@ -129,4 +129,4 @@ def _unasked(listed: ListedCall) -> ListedCall:
 def _put_back(listing: ModuleListing, answered: Iterable[ListedCall]) -> ModuleListing:
     """The listing with those of its calls that were asked about, in their places."""
     answers = iter(answered)
-    return replace(listing, calls=tuple(next(answers) if each.resolution is None else each for each in listing.calls))
+    return replace(listing, calls=tuple(next(answers) if call.resolution is None else call for call in listing.calls))

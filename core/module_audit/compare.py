@@ -82,7 +82,7 @@ async def check_added_entries(
 
     What is installed proves nothing here: the change can bring that as well.
     """
-    if not any(_added(each) for listing in listings for each in listing.calls):
+    if not any(_added(call) for listing in listings for call in listing.calls):
         return tuple(listings)
     async with opened_trees(options, runtime) as trees:
 
@@ -113,7 +113,7 @@ async def _each_call(listings: Sequence[ModuleListing], change: _Changing) -> tu
     """The listings with every call as `change` has it; several at a time, in their order."""
     return tuple(
         [
-            replace(listing, calls=tuple(await asyncio.gather(*(change(each, listing) for each in listing.calls))))
+            replace(listing, calls=tuple(await asyncio.gather(*(change(call, listing) for call in listing.calls))))
             for listing in listings
         ]
     )

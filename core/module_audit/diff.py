@@ -32,10 +32,10 @@ async def diff_packages(
     from lockwarden.core.module_audit.trees import opened_trees  # the network; a screen asks only what was accepted
 
     wanted = {
-        (each.call.source, each.call.version): (each, listing)
+        (call.call.source, call.call.version): (call, listing)
         for listing in listings
-        for each in listing.calls
-        if accepted_of(each) is not None
+        for call in listing.calls
+        if accepted_of(call) is not None
     }
     async with opened_trees(options, runtime) as trees:
         return tuple([await diffed(listed, listing, trees) for listed, listing in wanted.values()])

@@ -40,8 +40,8 @@ def _listed(path: str, environ: Mapping[str, str], *, both_clients: bool) -> Mod
         return listing
     files = FolderFiles(within, LIMITS)
     other = list_calls(real, files, named=str(folder), data_folder=data_folder, client=listing.client.other)
-    known = {_written(each) for each in listing.calls}
-    more = tuple(each for each in other.calls if _written(each) not in known)
+    known = {_written(call) for call in listing.calls}
+    more = tuple(call for call in other.calls if _written(call) not in known)
     problems = dict.fromkeys((*listing.problems, *other.problems))
     return replace(listing, calls=(*listing.calls, *more), problems=tuple(problems))
 

@@ -121,7 +121,7 @@ def compared(listing: ModuleListing, lock: ModuleLock, changes: LockChanges | No
     `changes` is what the change under review does to the entries of the lock.
     """
     trees: dict[str, Mapping[str, str] | str | None] = {}
-    return replace(listing, calls=tuple(_compared(each, lock, changes or {}, trees) for each in listing.calls))
+    return replace(listing, calls=tuple(_compared(call, lock, changes or {}, trees) for call in listing.calls))
 
 
 def _compared(
@@ -178,7 +178,7 @@ def lock_modules(
     by = identity(found.path.parent.parent, environ) or NOBODY
     added: dict[tuple[str, str], LockedModule] = {}
     left_out: list[tuple[ListedCall, str]] = []
-    for listed in (each for listing in listings for each in listing.calls if is_lockable(each)):
+    for listed in (call for listing in listings for call in listing.calls if is_lockable(call)):
         key = (listed.call.source, listed.call.version)
         if lock.of(*key) is not None or key in added:
             continue

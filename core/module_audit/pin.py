@@ -37,18 +37,18 @@ def wanted_calls(listings: Iterable[ModuleListing], addresses: Sequence[str]) ->
 
     Raises InputError for an address at which there is none.
     """
-    calls = [each for listing in listings for each in listing.calls]
+    calls = [call for listing in listings for call in listing.calls]
     if not addresses:
-        return tuple(each for each in calls if each.classified.pinning not in NOTHING_TO_PIN and each.own)
+        return tuple(call for call in calls if call.classified.pinning not in NOTHING_TO_PIN and call.own)
     keys = [_key(each) for each in addresses]
-    known = {each.key for each in calls}
+    known = {call.key for call in calls}
     for address, key in zip(addresses, keys, strict=True):
         if key not in known:
             raise InputError(
                 f"there is no module call at “{address[:200]}”",
                 hint=Hint("lockwarden modules lists them with their names", Action.LIST_MODULES),
             )
-    return tuple(each for each in calls if each.key in keys)
+    return tuple(call for call in calls if call.key in keys)
 
 
 def _key(address: str) -> str:

@@ -52,7 +52,7 @@ async def resolve_modules(
 ) -> tuple[ModuleListing, ...]:
     """The same listings, in which every call that leads elsewhere knows what it means today, or why not."""
     questions = {
-        each: question for listing in listings for each in listing.calls if (question := _question(each, listing))
+        call: question for listing in listings for call in listing.calls if (question := _question(call, listing))
     }
     wanted = list(dict.fromkeys(each for each in questions.values() if not isinstance(each, Unresolved | Resolved)))
     answers = await _asked(wanted[:MAX_ASKED], options, runtime, told)
@@ -61,7 +61,7 @@ async def resolve_modules(
             reason=f"it is not asked: there are more than {MAX_ASKED} sources", hint="ask about fewer folders at a time"
         )
     return tuple(
-        replace(listing, calls=tuple(_with(each, questions.get(each), answers) for each in listing.calls))
+        replace(listing, calls=tuple(_with(call, questions.get(call), answers) for call in listing.calls))
         for listing in listings
     )
 

@@ -73,7 +73,7 @@ def root_modules(
     one calls as its own. A folder without a configuration, or that is gone, has no calls. It blocks. Raises InputError
     for more folders than the limit.
     """
-    sure = dict.fromkeys(_folder_of(each) for each in lock_files)
+    sure = dict.fromkeys(_folder_of(file) for file in lock_files)
     sure |= dict.fromkeys(os.path.normpath(each) for each in folders)
     found = {folder: _listed(folder, environ) for folder in sure if _has_configuration(folder)}
     more = [each for each in _all_below(tops, open_repository) if each not in found]
@@ -107,9 +107,9 @@ def _place(folder: str) -> str:
 
 
 def _called(listing: ModuleListing) -> Iterator[str]:
-    for each in listing.calls:
-        if each.classified.pinning is Pinning.LOCAL and each.folder:
-            yield _place(each.folder)
+    for call in listing.calls:
+        if call.classified.pinning is Pinning.LOCAL and call.folder:
+            yield _place(call.folder)
 
 
 def _reached(found: Mapping[str, ModuleListing]) -> set[str]:
@@ -135,7 +135,7 @@ def _below(top: str) -> Iterator[tuple[str, str]]:
     """Every folder with a configuration, not only of tests, and the first of its files. Links are not followed."""
     for folder, folders, names in walked(top):
         folders[:] = sorted(each for each in folders if each not in _CACHES)
-        first = next((each for each in sorted(names) if is_configuration(each) and not is_test(each)), "")
+        first = next((name for name in sorted(names) if is_configuration(name) and not is_test(name)), "")
         if first:
             yield os.path.normpath(folder), first
 

@@ -40,7 +40,7 @@ def errors_in(body: bytes) -> tuple[RegistryError, ...]:
         errors = read_json(body, _Body).errors
     except BodyError:
         return ()
-    return tuple(RegistryError(code=each.code[:_LONGEST], message=each.message[:_LONGEST]) for each in errors)
+    return tuple(RegistryError(code=error.code[:_LONGEST], message=error.message[:_LONGEST]) for error in errors)
 
 
 def status_in_words(document: HttpDocument) -> str:

@@ -101,7 +101,7 @@ class Referrers:
                 entries = read_index(page.body).manifests
             except BodyError:
                 return  # a web page, or whatever else a server has where it does not know the API
-            found.extend(_Listed(descriptor=each, found_at=_API) for each in entries)
+            found.extend(_Listed(descriptor=entry, found_at=_API) for entry in entries)
 
         url = f"{self._access.base}{self._access.repository.path}/referrers/{digest}"
         try:
@@ -131,7 +131,7 @@ class Referrers:
         except BodyError as error:
             gaps.append(f"what the tag {tag} leads to cannot be read: it {error}")
             return []
-        return [_Listed(descriptor=each, found_at=f"the tag {tag}") for each in entries]
+        return [_Listed(descriptor=entry, found_at=f"the tag {tag}") for entry in entries]
 
     async def _old_tag(self, digest: Digest, gaps: list[str]) -> tuple[ImageDocument, str] | None:
         tag = f"{digest.algorithm}-{digest.value}.sig"

@@ -111,7 +111,7 @@ class RepositoryStandards:
         approvals, approval_files, about_approvals = self._own_approvals()
         marked, verdict = judge_signature(approvals, self._signature if approvals.path else None, policy, self._now)
         approvals, unsigned = as_wanted(marked, policy)
-        approval_files = tuple(replace(each, signature=verdict) for each in approval_files)
+        approval_files = tuple(replace(file, signature=verdict) for file in approval_files)
         return CommittedStandards(
             policy=policy,
             approvals=approvals,

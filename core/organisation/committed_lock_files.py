@@ -130,9 +130,9 @@ class StateReader:
 
     def forget(self, state: CommittedState) -> None:
         """Drop what was parsed of a repository's lock files. Call it once the state is not used any more."""
-        for each in state.files:
-            if each.loaded.lock_file is not None:
-                self._files.forget(each.loaded.lock_file.data)
+        for file in state.files:
+            if file.loaded.lock_file is not None:
+                self._files.forget(file.loaded.lock_file.data)
 
     def _file(
         self,

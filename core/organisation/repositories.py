@@ -140,8 +140,8 @@ def _of_word(word: str, directory: Path, clones: Path | None) -> Iterator[Reposi
         yield from _of_folder(path, word)
     elif os.path.exists(path):  # noqa: PTH110 - the method raises
         start = path.parent if clones is None else clones
-        for each in read_list(path, name=word):
-            yield _named(each.name, start, each.revision, origin=f"{word}:{each.line}")
+        for repository in read_list(path, name=word):
+            yield _named(repository.name, start, repository.revision, origin=f"{word}:{repository.line}")
     elif glob.has_magic(word):
         hits = sorted(glob.glob(word, root_dir=directory))  # noqa: PTH207
         if not hits:
@@ -204,20 +204,20 @@ def _below(top: Path, word: str) -> Iterator[RepositoryRef]:
             raise InputError(f"{top} has more than {_MOST_FOLDERS} folders", hint="name the folders that have clones")
         try:
             with os.scandir(folder) as entries:
-                found = sorted(entries, key=lambda each: each.name)
+                found = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
             message = f"{folder} cannot be looked into: {error.strerror or error}"
             yield _refused(here, ProblemCode.REPOSITORY_UNREADABLE, message, "check what you may read there")
             continue
         below = []
-        for each in found:
-            path = folder / each.name
+        for entry in found:
+            path = folder / entry.name
             within = path.relative_to(top).as_posix()
             inner = replace(here, name=within, written=os.path.join(word, within))  # noqa: PTH118
-            if each.is_symlink():
-                if _leads_to_folder(each):
+            if entry.is_symlink():
+                if _leads_to_folder(entry):
                     yield _link(inner, path)
-            elif each.is_dir(follow_symlinks=False):
+            elif entry.is_dir(follow_symlinks=False):
                 if is_clone(path):
                     yield replace(inner, folder=_real(path))
                 elif depth < _DEPTH:
@@ -275,9 +275,9 @@ def _told_apart(places: tuple[RepositoryRef, ...]) -> tuple[RepositoryRef, ...]:
     """The places with names that no two repositories share: namesakes are called by their paths."""
     for called in (_as_written, _by_folder):
         folders: defaultdict[str, set[str]] = defaultdict(set)
-        for each in places:
-            folders[each.name].add(_by_folder(each))
-        places = tuple(replace(each, name=called(each)) if len(folders[each.name]) > 1 else each for each in places)
+        for ref in places:
+            folders[ref.name].add(_by_folder(ref))
+        places = tuple(replace(ref, name=called(ref)) if len(folders[ref.name]) > 1 else ref for ref in places)
     return places
 
 

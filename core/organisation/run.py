@@ -95,7 +95,7 @@ def put_together(
                 label=labels.called(repository_label(state.place)),
                 revision=state.place.revision,
                 commit=state.commit,
-                files=tuple(RepositoryFile(path=each.path, result=next(results)) for each in state.files),
+                files=tuple(RepositoryFile(path=file.path, result=next(results)) for file in state.files),
                 problems=state.problems,
             )
             for state in states
@@ -119,7 +119,7 @@ class _Total:
         for lock_file in _lock_files(state):
             for entry in lock_file.entries:
                 if id(entry) not in self._files:
-                    more.update((entry.address, entry.version, each) for each in entry.hash_set or (None,))
+                    more.update((entry.address, entry.version, hash_) for hash_ in entry.hash_set or (None,))
         if len(self._seen | more) > MAX_HASHES:
             problem = RepositoryProblem(
                 code=ProblemCode.REPOSITORY_TOO_LARGE,
@@ -135,7 +135,7 @@ class _Total:
 
 
 def _lock_files(state: CommittedState) -> Iterator[LockFile]:
-    yield from (each.loaded.lock_file for each in state.files if each.loaded.lock_file is not None)
+    yield from (file.loaded.lock_file for file in state.files if file.loaded.lock_file is not None)
 
 
 def _called_apart(states: tuple[CommittedState, ...]) -> tuple[CommittedState, ...]:

@@ -48,7 +48,7 @@ class AppliedPolicy(Struct, frozen=True, kw_only=True):
     @property
     def alarmed(self) -> bool:
         """Whether a key signs that the policy does not name."""
-        return any(each.code == ProblemCode.KEY_CHANGED for each in self.problems)
+        return any(problem.code == ProblemCode.KEY_CHANGED for problem in self.problems)
 
 
 def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> AppliedPolicy:
@@ -78,7 +78,7 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
         audit=replace(audit, source_answers=tuple(source_answers)),
         trusted_mirrors=MappingProxyType(trusted),
         unasked_mirrors=unasked,
-        trusted_keys=MappingProxyType({each.fingerprint: each.rule for each in reversed(keys)}),
+        trusted_keys=MappingProxyType({key.fingerprint: key.rule for key in reversed(keys)}),
         problems=(*problems, *told),
     )
 
@@ -87,7 +87,7 @@ def _under_other_rules(policy: Policy, audit: Audit, now: datetime) -> tuple[Aud
     """The audit with the signatures beside GPG's judged, and what of them has to be known."""
     rules = OtherRules.of(policy, audit, now)
     source_answers = tuple(under_rules(answer, rules) for answer in audit.source_answers)
-    changed = any(one is not other for one, other in zip(source_answers, audit.source_answers, strict=True))
+    changed = any(result is not other for result, other in zip(source_answers, audit.source_answers, strict=True))
     judged = replace(audit, source_answers=source_answers) if changed else audit
     return judged, tuple(signature_problems(judged, ruled=rules.names_somebody))
 
@@ -98,11 +98,11 @@ def _mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], frozenset[s
     The first rule for a mirror counts.
     """
     rules: dict[str, tuple[bool, Rule]] = {}
-    for each in policy.mirrors_for(audit.address):
-        rules.setdefault(comparable_location(each.location), (each.trusted, each.rule))
+    for mirror in policy.mirrors_for(audit.address):
+        rules.setdefault(comparable_location(mirror.location), (mirror.trusted, mirror.rule))
     mirrors = [answer.source for answer in audit.source_answers if not answer.source.is_origin]
     # Two sources may lead to one place.
-    places = {each.id: comparable_location(each.location) for each in mirrors}
+    places = {mirror.id: comparable_location(mirror.location) for mirror in mirrors}
     ruled = {id_: rules[place] for id_, place in places.items() if place in rules}
     trusted = {id_: rule for id_, (good, rule) in ruled.items() if good}
     distrusted = frozenset(id_ for id_, (good, _) in ruled.items() if not good)
@@ -153,8 +153,8 @@ def _alarms(answer: SourceAnswer, keys: tuple[TrustedKey, ...], pins: Pins) -> I
     if not answer.source.is_origin:
         return
     by_document = signers_by_document(answer)
-    unpinned = {each for signers in by_document.values() if not signers & pins.fingerprints for each in signers}
-    names = " or ".join(_named(each) for each in keys)
+    unpinned = {signer for signers in by_document.values() if not signers & pins.fingerprints for signer in signers}
+    names = " or ".join(_named(key) for key in keys)
     if unpinned:
         shown = ", ".join(sorted(unpinned))
         yield Problem(
@@ -173,9 +173,9 @@ def _missing(answer: SourceAnswer, pins: Pins, names: str) -> Problem:
     """No signature counts. One of a pinned key may be there all the same: revoked, bad, or over another release."""
     worthless = next(
         (
-            each
-            for _, each in answer.observations
-            if isinstance(each, SignedBy) and each.fingerprint in pins.fingerprints
+            observation
+            for _, observation in answer.observations
+            if isinstance(observation, SignedBy) and observation.fingerprint in pins.fingerprints
         ),
         None,
     )

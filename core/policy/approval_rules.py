@@ -46,7 +46,7 @@ class ApprovalRules:
                 )
             return
         self.from_change, self.signed = bool(from_change), bool(signed)
-        self.revoked = frozenset(key for each in revoked or () if (key := self._key(each)) is not None)
+        self.revoked = frozenset(key for text in revoked or () if (key := self._key(text)) is not None)
         if named is not None:
             self._read_list(named)
 

@@ -42,7 +42,7 @@ def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Ite
         providers=tuple(patterns),
     )
     settings: list[NamedValue] = [("owner", key.owner)] if key.owner else []
-    settings.append(("providers", tuple(each.text for each in key.providers)))
+    settings.append(("providers", tuple(provider.text for provider in key.providers)))
     return _added(policy, block_text(SIGNING_KEY, key.fingerprint, settings), key)
 
 
@@ -55,7 +55,10 @@ def with_mirror(policy: Policy, location: str, trusted: bool, patterns: Iterable
     normal = mirror_location(location, directory=_ANYWHERE)
     written = normal if "://" in location else location
     mirror = TrustedMirror(rule=_NO_RULE, location=normal, trusted=trusted, providers=tuple(patterns))
-    settings: list[NamedValue] = [("trusted", trusted), ("providers", tuple(each.text for each in mirror.providers))]
+    settings: list[NamedValue] = [
+        ("trusted", trusted),
+        ("providers", tuple(provider.text for provider in mirror.providers)),
+    ]
     return _added(policy, block_text(MIRROR, written, settings), mirror)
 
 

@@ -159,7 +159,7 @@ class Policy(Struct, frozen=True, kw_only=True):
     @property
     def lets_changes_approve(self) -> bool:
         """Whether what a change itself accepts counts, by every policy that does."""
-        return all(each.approvals_from_change for each in self.each)
+        return all(policy.approvals_from_change for policy in self.each)
 
     @property
     def rules(self) -> Hashable:
@@ -175,28 +175,34 @@ class Policy(Struct, frozen=True, kw_only=True):
 
     def keys_for(self, address: ProviderAddress) -> tuple[TrustedKey, ...]:
         """The keys that are pinned for a provider; empty when any key counts."""
-        return tuple(key for each in self.each for key in each.keys if _speaks_of(key.providers, address))
+        return tuple(key for policy in self.each for key in policy.keys if _speaks_of(key.providers, address))
 
     def other_keys_for(self, address: ProviderAddress) -> tuple[OtherKey, ...]:
         """The keys beside GPG's that count for a provider."""
-        return tuple(key for each in self.each for key in each.other_keys if _speaks_of(key.providers, address))
+        return tuple(key for policy in self.each for key in policy.other_keys if _speaks_of(key.providers, address))
 
     def identities_for(self, address: ProviderAddress) -> tuple[TrustedIdentity, ...]:
         """The identities that count for a provider."""
-        return tuple(each for alone in self.each for each in alone.identities if _speaks_of(each.providers, address))
+        return tuple(
+            identity for alone in self.each for identity in alone.identities if _speaks_of(identity.providers, address)
+        )
 
     def mirrors_for(self, address: ProviderAddress) -> tuple[TrustedMirror, ...]:
         """The rules about mirrors that speak of a provider."""
-        return tuple(rule for each in self.each for rule in each.mirrors if _speaks_of(rule.providers, address))
+        return tuple(rule for policy in self.each for rule in policy.mirrors if _speaks_of(rule.providers, address))
 
     def requirements_for(self, address: ProviderAddress) -> tuple[PolicyRequirement, ...]:
         """What is required of a provider's entry."""
-        return tuple(rule for each in self.each for rule in each.requirements if _speaks_of(rule.providers, address))
+        return tuple(
+            rule for policy in self.each for rule in policy.requirements if _speaks_of(rule.providers, address)
+        )
 
     @property
     def platforms(self) -> frozenset[Platform]:
         """Every platform that some requirement names."""
-        return frozenset(platform for each in self.each for rule in each.requirements for platform in rule.platforms)
+        return frozenset(
+            platform for policy in self.each for rule in policy.requirements for platform in rule.platforms
+        )
 
 
 NO_POLICY: Final = Policy()
@@ -206,8 +212,8 @@ _NOWHERE: Final = Rule("", 0)
 def together(policies: Iterable[Policy]) -> Policy:
     """One value for policies that all count, the first before the others; those that ask for the same count once."""
     distinct: dict[Hashable, Policy] = {}
-    for each in policies:
-        distinct.setdefault(each.rules, each)
+    for policy in policies:
+        distinct.setdefault(policy.rules, policy)
     first, *others = distinct.values() or (NO_POLICY,)
     return replace(first, also=tuple(others))
 

@@ -59,7 +59,7 @@ class Pins(Struct, frozen=True, kw_only=True):
     @classmethod
     def of(cls, audit: Audit, keys: tuple[TrustedKey, ...]) -> Self:
         """What `keys` stand behind in an audit."""
-        fingerprints = frozenset(each.fingerprint for each in keys)
+        fingerprints = frozenset(key.fingerprint for key in keys)
         signed = [
             (hash_, seen.platform)
             for answer in audit.source_answers
@@ -115,12 +115,12 @@ def pinned(answer: SourceAnswer, pins: Pins) -> SourceAnswer:
     return replace(
         answer,
         observations=tuple((hash_, judge(hash_, seen)) for hash_, seen in answer.observations),
-        lists=tuple(_list_under(each, pins, signers) for each in answer.lists),
+        lists=tuple(_list_under(hash_list, pins, signers) for hash_list in answer.lists),
     )
 
 
 def _list_under(hash_list: HashList, pins: Pins, signers: Mapping[str, frozenset[str]]) -> HashList:
-    covered = all(signers.get(each.sha256, frozenset()) & pins.fingerprints for each in hash_list.documents)
+    covered = all(signers.get(document.sha256, frozenset()) & pins.fingerprints for document in hash_list.documents)
     return replace(
         hash_list,
         signers=hash_list.signers & pins.fingerprints,
@@ -129,7 +129,7 @@ def _list_under(hash_list: HashList, pins: Pins, signers: Mapping[str, frozenset
 
 
 def _named(keys: Iterable[TrustedKey]) -> str:
-    rules = list(dict.fromkeys(each.rule for each in keys))
+    rules = list(dict.fromkeys(key.rule for key in keys))
     lines = [str(rule.line) for rule in rules]
     if len(lines) < 2:
         return "".join(map(str, rules))

@@ -33,8 +33,8 @@ def complain_of_repetitions(
 
 
 def _of_keys(keys: Iterable[TrustedKey]) -> Iterator[tuple[Hashable, int]]:
-    for each in keys:
-        yield ("key", each.fingerprint, frozenset(each.providers)), each.rule.line
+    for key in keys:
+        yield ("key", key.fingerprint, frozenset(key.providers)), key.rule.line
 
 
 def _of_others(others: Iterable[OtherKey | TrustedIdentity]) -> Iterator[tuple[Hashable, int]]:
@@ -47,24 +47,31 @@ def _of_others(others: Iterable[OtherKey | TrustedIdentity]) -> Iterator[tuple[H
 
 
 def _of_mirrors(mirrors: Iterable[TrustedMirror]) -> Iterator[tuple[Hashable, int]]:
-    for each in mirrors:
-        yield ("mirror", each.location, each.trusted, frozenset(each.providers)), each.rule.line
+    for mirror in mirrors:
+        yield ("mirror", mirror.location, mirror.trusted, frozenset(mirror.providers)), mirror.rule.line
 
 
 def _of_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tuple[Hashable, int]]:
-    for each in requirements:
-        asked = (each.signed, each.platforms, each.schemes, each.signatures, each.hosts, each.namespaces)
-        yield ("require", frozenset(each.providers), each.unexpired_keys, *asked), each.rule.line
+    for requirement in requirements:
+        asked = (
+            requirement.signed,
+            requirement.platforms,
+            requirement.schemes,
+            requirement.signatures,
+            requirement.hosts,
+            requirement.namespaces,
+        )
+        yield ("require", frozenset(requirement.providers), requirement.unexpired_keys, *asked), requirement.rule.line
 
 
 def _complain_of_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: BlockDiagnostics) -> None:
     said: dict[tuple[str, ProviderPattern], TrustedMirror] = {}
-    for each in mirrors:
-        for pattern in each.providers:
-            first = said.setdefault((each.location, pattern), each)
-            if first.trusted is not each.trusted:
+    for mirror in mirrors:
+        for pattern in mirror.providers:
+            first = said.setdefault((mirror.location, pattern), mirror)
+            if first.trusted is not mirror.trusted:
                 diagnostics.add(
-                    each.rule.line,
+                    mirror.rule.line,
                     f"whether this mirror is trusted for {pattern} is said on line {first.rule.line} already,"
                     " and otherwise",
                     hint="keep one of the two",

@@ -42,9 +42,9 @@ _ASK: Final = "ask whoever signs these packages, by another way than the registr
 def signature_problems(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
     """The problems of an audit as the policy has it; `ruled` says whether a rule names signers for the provider."""
     for answer in audit.source_answers:
-        signed = {each.document.digest for each in answer.other_signatures if each.counts}
-        for each in answer.other_signatures:
-            yield from _of_signature(answer, each, ruled=ruled and each.document.digest not in signed)
+        signed = {signature.document.digest for signature in answer.other_signatures if signature.counts}
+        for signature in answer.other_signatures:
+            yield from _of_signature(answer, signature, ruled=ruled and signature.document.digest not in signed)
         for gap in answer.signature_gaps:
             yield Problem(
                 code=ProblemCode.SIGNATURES_UNASKED,

@@ -84,7 +84,7 @@ def judged(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
             from lockwarden.core.signing.cosign.keyless import claiming
 
             return by_identities(claiming(seen, material), material, rules.identities, rules.version)
-        keys = [each.public_key for each in rules.known_keys if each.scheme is seen.scheme and each.public_key]
+        keys = [key.public_key for key in rules.known_keys if key.scheme is seen.scheme and key.public_key]
         from lockwarden.core.signing.cosign.key_verification import by_keys
 
         seen = by_keys(seen, material, map(spki_of, keys))
@@ -93,8 +93,8 @@ def judged(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
 
 def _named(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
     """A good signature of a key: whether a rule names the key, and whether its time is over."""
-    named = [each for each in rules.keys if (each.scheme, each.fingerprint) == (seen.scheme, seen.signer.fingerprint)]
-    in_time = [each for each in named if _holds(each, seen, rules.now)]
+    named = [key for key in rules.keys if (key.scheme, key.fingerprint) == (seen.scheme, seen.signer.fingerprint)]
+    in_time = [key for key in named if _holds(key, seen, rules.now)]
     if in_time:
         return replace(seen, rule=str(in_time[0].rule))
     if named:
@@ -107,6 +107,6 @@ def _holds(key: OtherKey, seen: SeenSignature, now: datetime) -> bool:
 
 
 def _ended(named: Sequence[OtherKey], seen: SeenSignature) -> str:
-    last = max(each.not_after for each in named if each.not_after is not None)
+    last = max(key.not_after for key in named if key.not_after is not None)
     proven = f"signed {seen.signed_at:%Y-%m-%d}" if seen.signed_at else "no time is proven for the signature"
     return f"{named[0].rule} lets it sign until {last:%Y-%m-%d}, and {proven}"

@@ -55,7 +55,7 @@ def filling_of(
                 )
             else:
                 own.append(Fill(version=place, target=at, h1=line.h1_archive, size=line.size))
-        if whole_versions and len(own) < sum(not each.filled for each in version.packages):
+        if whole_versions and len(own) < sum(not package.filled for package in version.packages):
             withheld += len(own)
         else:
             fills += own

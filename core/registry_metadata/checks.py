@@ -61,7 +61,7 @@ class MetadataFile:
                     )
 
     def _order(self) -> Iterator[MetadataFinding]:
-        parsed = [each.parsed for each in self.metadata.listed]
+        parsed = [version.parsed for version in self.metadata.listed]
         for place, (before, after) in enumerate(pairwise(parsed)):
             if before is not None and after is not None and before < after:
                 yield MetadataFinding(
@@ -106,11 +106,11 @@ class MetadataFile:
         yield from self._discovered(version)
 
     def _platforms(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-        platforms = [each.platform for each in version.packages]
+        platforms = [package.platform for package in version.packages]
         for each in _twice(platforms):
             message = f"{version.version} has {each} twice"
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
-        places = [_place(each) for each in version.packages]
+        places = [_place(package) for package in version.packages]
         known = [each for each in places if each is not None]
         if known != sorted(known):
             message = f"the targets of {version.version} stand in another order than the registry writes"
@@ -158,8 +158,8 @@ class MetadataFile:
 
 def listed_findings(metadata: ProviderMetadata, blacklisted: Iterable[str]) -> Iterator[MetadataFinding]:
     """What the lists of failed and of unwanted versions say of those that are there."""
-    places = {each.version: place for place, each in reversed([*enumerate(metadata.listed)])}
-    failed = {each.version.removeprefix("v") for each in metadata.versions_errors or ()}
+    places = {metadata_version.version: place for place, metadata_version in reversed([*enumerate(metadata.listed)])}
+    failed = {error.version.removeprefix("v") for error in metadata.versions_errors or ()}
     for version in sorted(failed & set(places)):
         yield MetadataFinding(
             code=ProblemCode.METADATA_LISTED,
@@ -212,8 +212,8 @@ def _hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, s
 
 def _repeated(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     for what, values in (
-        ("shasum", [each.shasum for each in version.packages]),
-        ("h1", [each.h1 for each in version.packages]),
+        ("shasum", [package.shasum for package in version.packages]),
+        ("h1", [package.h1 for package in version.packages]),
     ):
         for value in _twice([each for each in values if each]):
             message = f"two targets of {version.version} have the {what} {value[:80]}"
@@ -222,8 +222,8 @@ def _repeated(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity,
 
 
 def _folders(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-    urls = [*(each.download_url for each in version.packages), version.shasums_url, version.shasums_signature_url]
-    folders = list(dict.fromkeys(each.rpartition("/")[0] for each in urls if each))
+    urls = [*(package.download_url for package in version.packages), version.shasums_url, version.shasums_signature_url]
+    folders = list(dict.fromkeys(url.rpartition("/")[0] for url in urls if url))
     if len(folders) > 1:
         message = f"the URLs of {version.version} lead to {len(folders)} folders, as {folders[1][:200]}"
         yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "a release lies in one folder")

@@ -58,12 +58,12 @@ class Counts(Struct, kw_only=True):
         self.files += 1
         for version in metadata.listed:
             targets = version.packages
-            full = sum(each.filled for each in targets)
+            full = sum(target.filled for target in targets)
             self.versions += 1
             self.targets += len(targets)
             self.filled += full
-            self.half_filled += sum(each.half_filled for each in targets)
-            self.unfilled += sum(not each.filled and not each.half_filled for each in targets)
+            self.half_filled += sum(target.half_filled for target in targets)
+            self.unfilled += sum(not target.filled and not target.half_filled for target in targets)
             match _coverage(version):
                 case "filled":
                     self.filled_versions += 1
@@ -88,19 +88,19 @@ class Plan(Struct, frozen=True, kw_only=True):
     @property
     def known_bytes(self) -> int:
         """What targets say of the sizes of packages that are to be fetched."""
-        return sum(each.estimate for each in self.packages if each.size_known)
+        return sum(package.estimate for package in self.packages if package.size_known)
 
     @property
     def estimated_bytes(self) -> int:
         """Of those that nothing is known of, the mean of the others is taken."""
-        sizes = [each.estimate for each in self.packages if each.estimate]
+        sizes = [package.estimate for package in self.packages if package.estimate]
         mean = sum(sizes) // len(sizes) if sizes else 0
-        return sum(each.estimate or mean for each in self.packages)
+        return sum(package.estimate or mean for package in self.packages)
 
     @property
     def hosts(self) -> Mapping[str, int]:
         """How many packages are asked of each host, the most first."""
-        return dict(Counter(each.host for each in self.packages).most_common())
+        return dict(Counter(package.host for package in self.packages).most_common())
 
 
 class _Draft:
@@ -211,7 +211,7 @@ def _rounds(by_repository: Mapping[str, list[tuple[_Draft, PlannedPackage]]]) ->
         queues.append([package for _, package in found])
     for place in range(max(map(len, queues), default=0)):
         one_round = [queue[place] for queue in queues if place < len(queue)]
-        yield from sorted(one_round, key=lambda each: (-each.estimate, each.key))
+        yield from sorted(one_round, key=lambda package: (-package.estimate, package.key))
 
 
 class _Sizes:
@@ -236,9 +236,9 @@ def fill_of_versions(versions: Iterable[MetadataVersion]) -> tuple[str, ...]:
 
 def _coverage(version: MetadataVersion) -> str:
     targets = version.packages
-    if all(each.filled for each in targets):
+    if all(target.filled for target in targets):
         return "filled"
-    return "partial" if any(each.filled or each.half_filled for each in targets) else "unfilled"
+    return "partial" if any(target.filled or target.half_filled for target in targets) else "unfilled"
 
 
 def _repository(url: str) -> str:

@@ -59,12 +59,12 @@ class _Case(Struct, frozen=True, kw_only=True):
     @property
     def loud(self) -> Sequence[Finding]:
         """What makes it fail, the loudest first."""
-        return [each for each in self.findings if each.severity is Severity.ERROR]
+        return [finding for finding in self.findings if finding.severity is Severity.ERROR]
 
     @property
     def open(self) -> Sequence[Finding]:
         """What was not checked."""
-        return [each for each in self.findings if each.is_open]
+        return [finding for finding in self.findings if finding.is_open]
 
 
 def junit_report(result: RunResult) -> str:
@@ -114,10 +114,10 @@ def _suite(root: ET.Element, file: FileResult, told: FindingsOnce, used: UsedCon
 
 def _module_suites(root: ET.Element, review: ModuleReview) -> None:
     """A suite for the modules of each configuration, with a case for each call, and one for each module lock."""
-    locks = [(each.path, headed(findings_of_lock(each))) for each in review.locks]
+    locks = [(lock.path, headed(findings_of_lock(lock))) for lock in review.locks]
     suites = [(f"module lock {path}", path, cases, "") for path, cases in locks if cases]
     for listing in review.listings:
-        quiet: dict[str, list[Finding]] = {call_name(each): [] for each in listing.calls}
+        quiet: dict[str, list[Finding]] = {call_name(call): [] for call in listing.calls}
         cases = quiet | headed(findings_of_listing(listing))
         suites.append((f"modules of {listing.path}", listing.path, cases, listing_headline(listing)))
     room = max(_FEWEST, _MAX_SIZE // max(1, sum(len(cases) for _, _, cases, _ in suites)))
@@ -127,7 +127,7 @@ def _module_suites(root: ET.Element, review: ModuleReview) -> None:
             attributes = {"classname": reveal(classname), "name": reveal(f"module {case}" if case else MODULES_CASE)}
             _write(ET.SubElement(suite, "testcase", attributes), _Case(name=case, findings=findings), room)
         _count(suite, suite.iter("testcase"))
-        held = [f"held against: module lock {lock_line(each)}" for each in review.locks]
+        held = [f"held against: module lock {lock_line(lock)}" for lock in review.locks]
         ET.SubElement(suite, "system-out").text = "\n".join(map(reveal, [*([said] if said else []), *held]))
 
 
@@ -154,7 +154,7 @@ def _cases(file: FileResult, told: FindingsOnce) -> Iterator[_Case]:
     if file.review is None:
         yield _Case(name=CHECKED_CASE if file.checked else FILE_CASE, findings=own, broken=not file.checked)
         return
-    versions = {each.address: each.entry.version for each in file.review.providers}
+    versions = {provider.address: provider.entry.version for provider in file.review.providers}
     quiet: _ByProvider = {address: [] for address in versions if address not in by_provider}
     for address, findings in (by_provider | quiet).items():
         yield _Case(name=f"{address} {versions[address]}", findings=findings)
@@ -192,7 +192,7 @@ def _write(element: ET.Element, case: _Case, room: int) -> None:
         _outcome(element, "failure", loud, room)
     elif open_:
         _outcome(element, "skipped", open_, room, typed=False)
-    quiet = (each for each in case.findings if each.severity is not Severity.ERROR and not each.is_open)
+    quiet = (finding for finding in case.findings if finding.severity is not Severity.ERROR and not finding.is_open)
     rest = [] if case.broken else [*quiet, *(open_ if loud else ())]
     if rest:
         ET.SubElement(element, "system-out").text = _text(rest, room)
@@ -217,7 +217,7 @@ def _outcome(
 
 
 def _text(findings: Iterable[Finding], room: int) -> str:
-    lines = [line for each in findings for line in _told(each)]
+    lines = [line for finding in findings for line in _told(finding)]
     text = "\n".join(shortened(reveal(line), _MAX_LINE) for line in first_of(lines, _MAX_LINES))
     return shortened(text, room)
 

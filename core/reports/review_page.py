@@ -63,12 +63,12 @@ def _lines(result: RunResult, version: str) -> Iterator[str]:
     yield '<meta name="referrer" content="no-referrer"><meta name="viewport" content="width=device-width">'
     yield f"<title>Lockwarden: {answer}</title><style>{_STYLE}</style></head><body>"
     yield f"<h1>{answer}</h1>"
-    sources = ", ".join(_source(each.id, each.location) for each in result.sources)
+    sources = ", ".join(_source(source.id, source.location) for source in result.sources)
     yield f"<p>Lockwarden {_text(version)}; sources: {_text(sources)}</p>"
     left = MAX_ROWS
     for file in result.files:
         yield from _file(file, left)
-        left -= sum(len(each.rows) for each in file.review.providers) if file.review is not None else 0
+        left -= sum(len(provider.rows) for provider in file.review.providers) if file.review is not None else 0
     yield f"<p>{_text(_LIMITS)}</p></body></html>"
 
 
@@ -116,7 +116,7 @@ def _finding(told: LocatedFinding) -> str:
 
 def _provider(review: Review, provider: ProviderReview, left: int) -> Iterator[str]:
     yield f"<h3><code>{_text(provider.address)}</code> {_text(provider.entry.version)}</h3><table><tr>"
-    yield "".join(f"<th>{each}</th>" for each in _HEADINGS)
+    yield "".join(f"<th>{heading}</th>" for heading in _HEADINGS)
     yield "</tr>"
     for row in provider.rows[:left]:
         yield f"<tr>{''.join(_cells(review, provider, row))}</tr>"

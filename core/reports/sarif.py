@@ -170,7 +170,7 @@ def rooted(
         inside = (posixpath.relpath(each, root) for each in places if posixpath.commonpath((root, each)) == root)
         return next(inside, path)
 
-    files = tuple(replace(each, path=path_of(each.path)) for each in result.files)
+    files = tuple(replace(file, path=path_of(file.path)) for file in result.files)
     modules = None if result.modules is None else placed(result.modules, path_of)
     return replace(result, files=files, modules=modules)
 
@@ -183,7 +183,7 @@ def _standards(result: RunResult) -> list[Json]:
             {"text": reveal(line), "uris": [artifact_uri(path) for path in paths]}
             for line, paths in by_standards(result).items()
         ),
-        *({"text": reveal(f"module lock {lock_line(each)}"), "uris": [artifact_uri(each.path)]} for each in locks),
+        *({"text": reveal(f"module lock {lock_line(lock)}"), "uris": [artifact_uri(lock.path)]} for lock in locks),
     ]
 
 
@@ -226,7 +226,7 @@ def _rule(code: ProblemCode, severity: Severity) -> Json:
 def _invocation(result: RunResult) -> Json:
     """How the run went. It was successful when everything could be read and asked, whatever that brought to light."""
     files = result.files
-    codes = [each.exit_code for each in files]
+    codes = [file.exit_code for file in files]
     of_modules = () if result.modules is None else findings_of_modules(result.modules)
     unreadable = any(code is ExitCode.UNUSABLE_INPUT for code in (*codes, result.exit_code))
     incomplete = (
@@ -258,9 +258,9 @@ def _properties(used: UsedConfiguration) -> Json:
 
 
 def _providers(files: Iterable[FileResult]) -> Iterator[ProviderReview]:
-    for each in files:
-        if each.review is not None:
-            yield from each.review.providers
+    for file in files:
+        if file.review is not None:
+            yield from file.review.providers
 
 
 def _notifications(files: Iterable[FileResult]) -> list[Json]:
@@ -277,7 +277,7 @@ def _of_files(files: Iterable[FileResult]) -> Iterator[Json]:
     waits: list[tuple[OpenRequest, Waiting]] = []
     for file in files:
         if file.unreadable:
-            text = f"{file.path} cannot be read: {'; '.join(each.message for each in file.problems)}"
+            text = f"{file.path} cannot be read: {'; '.join(problem.message for problem in file.problems)}"
             yield _notification("error", text, [file.path])
             continue
         for provider in () if file.review is None else file.review.providers:

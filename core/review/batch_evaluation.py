@@ -36,7 +36,7 @@ class Judging:
         """
         if standards.has_base and not standards.kept(entry):
             return self._made(entry, audit, platforms, standards)
-        hashes = tuple(each.hash for each in entry.hashes)
+        hashes = tuple(hash_.hash for hash_ in entry.hashes)
         sides = tuple((side.name, side.commit, side.ref) for side in standards.sides)
         elsewhere = (standards.in_run.get(entry.address), standards.seen.get(entry.address))
         held_against = (standards.policy, standards.approvals, standards.today, sides, elsewhere)

@@ -136,18 +136,18 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
         """
         if entry.moved_from is not None:
             return ()
-        pinned = frozenset(each.fingerprint for each in self.policy.keys_for(entry.address))
+        pinned = frozenset(key.fingerprint for key in self.policy.keys_for(entry.address))
         found = [
             change
-            for each in changes_of(entry.address, entry, comparable(self.sides))
+            for side_change in changes_of(entry.address, entry, comparable(self.sides))
             for change in kinds_of(
-                each.change,
+                side_change.change,
                 ChangeContext(
-                    side=each.side,
+                    side=side_change.side,
                     evidence=evidence,
                     pinned=pinned,
                     before=self._locked_before(entry),
-                    others=self._gone_of_others(each.change, entry),
+                    others=self._gone_of_others(side_change.change, entry),
                 ),
             )
         ]
@@ -156,7 +156,9 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
     def of_another_version(self, entry: LockedProvider) -> dict[Hash, LockedElsewhere]:
         """The hashes of an entry that are known to be another version's, with how that is known."""
         held = ((side.before(entry.address), side.name) for side in self.sides)
-        at_base = (LockedElsewhere.at_base(each, name, entry.address) for each, name in held if each is not None)
+        at_base = (
+            LockedElsewhere.at_base(provider, name, entry.address) for provider, name in held if provider is not None
+        )
         known = (each.get(entry.address, ()) for each in (self.before, self.seen, self.in_run))
         return of_another_version(entry, (*at_base, *chain.from_iterable(known)))
 
@@ -179,7 +181,7 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
     def removed(self, entry: LockedProvider) -> frozenset[Hash]:
         """Hashes that every side has for the same version, and the entry has not."""
         held = [side.entry(entry.address) for side in comparable(self.sides)]
-        same = [each.hash_set for each in held if each is not None and each.version == entry.version]
+        same = [provider.hash_set for provider in held if provider is not None and provider.version == entry.version]
         return frozenset.intersection(*same) - entry.hash_set if same and len(same) == len(held) else frozenset()
 
     def with_audits(self, audits: Iterable[Audit]) -> Standards:
@@ -211,7 +213,7 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
 
     def _before(self, address: ProviderAddress) -> frozenset[Hash]:
         entries = (side.entry(address) for side in self.sides)
-        return frozenset(hash_ for each in entries if each is not None for hash_ in each.hash_set)
+        return frozenset(hash_ for entry in entries if entry is not None for hash_ in entry.hash_set)
 
     def approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
         """The record that accepts the hash today, which is known to be of these platforms; or None."""
@@ -234,7 +236,7 @@ def _kept_since(side: BaseSide, entry: LockedProvider) -> bool:
     return (
         earlier is not None
         and (earlier.version, earlier.constraints) == (entry.version, entry.constraints)
-        and [each.hash for each in earlier.hashes] == [each.hash for each in entry.hashes]
+        and [hash_.hash for hash_ in earlier.hashes] == [hash_.hash for hash_ in entry.hashes]
     )
 
 

@@ -51,7 +51,7 @@ class DriftForm(Struct, frozen=True, kw_only=True):
     @property
     def checksums(self) -> frozenset[Hash]:
         """Its hashes but for `h1`: those of a whole release are the same on every platform."""
-        return frozenset(each for each in self.hashes if each.scheme != H1)
+        return frozenset(hash_ for hash_ in self.hashes if hash_.scheme != H1)
 
 
 class Drift(Struct, frozen=True, kw_only=True):
@@ -108,7 +108,7 @@ def drift_of(lock_files: Iterable[LockFile]) -> tuple[Drift, ...]:
 def loudest_drift_first(drifts: Iterable[Drift]) -> tuple[Drift, ...]:
     """What somebody should look at before what is ordinary; of equals, by address."""
     order = list(DriftKind)
-    return tuple(sorted(drifts, key=lambda each: order.index(each.kinds[0])))
+    return tuple(sorted(drifts, key=lambda drift: order.index(drift.kinds[0])))
 
 
 def under_both_registries(lock_files: Iterable[LockFile]) -> tuple[BothRegistries, ...]:
@@ -144,7 +144,7 @@ def _told_apart(forms: Sequence[DriftForm]) -> Iterator[DriftForm]:
         versions[form.version] += len(form.paths)
         if form.checksums:
             checksums[form.version][form.checksums] += len(form.paths)
-    usual_version = max(versions, key=lambda each: (versions[each], each))
+    usual_version = max(versions, key=lambda version: (versions[version], version))
     seen: set[tuple[Version, frozenset[Hash]]] = set()
     for form in forms:
         known = checksums[form.version].most_common(2)

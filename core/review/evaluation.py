@@ -47,7 +47,10 @@ def review_provider(
     Of several policies that count, the strictest outcome stands.
     """
     judged = strictest(
-        tuple(_judged(entry, audit, settings=settings, platforms=platforms, standards=each) for each in standards.each)
+        tuple(
+            _judged(entry, audit, settings=settings, platforms=platforms, standards=context)
+            for context in standards.each
+        )
     )
     if standards.proposed is None:
         return judged
@@ -74,7 +77,7 @@ def _judged(
     if audit is None:
         changes = standards.changes(entry, None)
         rows = waiting_rows(locked)
-        problems = (*_other_versions(entry, foreign), *(each.problem for each in changes), *own)
+        problems = (*_other_versions(entry, foreign), *(change.problem for change in changes), *own)
         alarmed = False
     else:
         applied_policy = standards.applied_policy(audit)
@@ -95,7 +98,7 @@ def _judged(
         problems = (
             *applied_policy.problems,
             *_other_versions(entry, foreign),
-            *(each.problem for each in changes),
+            *(change.problem for change in changes),
             *own,
             *required,
             *audit.problems,
@@ -146,7 +149,7 @@ def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
             " accepts any package for it",
             hint="add its hashes, or remove the entry when nothing needs the provider",
         )
-    elif not any(each.usable for each in entry.hash_set):
+    elif not any(hash_.usable for hash_ in entry.hash_set):
         yield Problem(
             code=ProblemCode.REFUSES_EVERY_ARCHIVE,
             severity=Severity.ERROR,

@@ -34,7 +34,7 @@ _Owner = tuple[ProviderAddress, Version]
 def with_other_providers(reviews: Iterable[Review]) -> tuple[Review, ...]:
     """The reviews of one run, whose findings say of which other provider's release they are. Doing it twice is once."""
     given = tuple(reviews)
-    asked = {row.hash for review in given for each in review.providers for row in _findings(each)}
+    asked = {row.hash for review in given for provider in review.providers for row in _findings(provider)}
     if not asked:
         return given
     owners = _owners(given, asked)
@@ -42,8 +42,8 @@ def with_other_providers(reviews: Iterable[Review]) -> tuple[Review, ...]:
 
 
 def _of_review(review: Review, owners: Mapping[Hash, frozenset[_Owner]]) -> Review:
-    providers = tuple(_told(each, owners) for each in review.providers)
-    kept = all(told is each for told, each in zip(providers, review.providers, strict=True))
+    providers = tuple(_told(provider, owners) for provider in review.providers)
+    kept = all(told is provider for told, provider in zip(providers, review.providers, strict=True))
     return review if kept else replace(review, providers=providers)
 
 
@@ -55,10 +55,10 @@ def _owners(reviews: Iterable[Review], asked: set[Hash]) -> Mapping[Hash, frozen
     """The releases of which some review has such a hash as a package that counts."""
     found: defaultdict[Hash, set[_Owner]] = defaultdict(set)
     for review in reviews:
-        for each in review.providers:
-            for row in each.rows:
+        for provider in review.providers:
+            for row in provider.rows:
                 if row.hash in asked and row.platforms and row.verdict in {Verdict.CONFIRMED, Verdict.NEW}:
-                    found[row.hash].add((each.address, each.entry.version))
+                    found[row.hash].add((provider.address, provider.entry.version))
     return {hash_: frozenset(owners) for hash_, owners in found.items()}
 
 
@@ -76,11 +76,11 @@ def _told(provider: ProviderReview, owners: Mapping[Hash, frozenset[_Owner]]) ->
 
 def _with_owners(row: HashRow, owners: Iterable[_Owner]) -> HashRow:
     text = f"belongs to {_named(owners)}, whose own sources have it"
-    if any(each.text == text for each in row.reasons):
+    if any(reason.text == text for reason in row.reasons):
         return row
     if not row.objects:
         return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_PROVIDER, tone=Tone.NOTE, text=text)))
-    kept = tuple(each for each in row.reasons if each.tone is not Tone.ADVICE)
+    kept = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
     return replace(row, reasons=(Reason(kind=ReasonKind.OTHER_PROVIDER, tone=Tone.AGAINST, text=text), *kept, _ADVICE))
 
 

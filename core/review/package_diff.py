@@ -71,7 +71,7 @@ class PackageTree(Struct, frozen=True, kw_only=True):
     @property
     def digests(self) -> Mapping[str, str]:
         """SHA-256 by paths."""
-        return {path: each.digest for path, each in self.files.items()}
+        return {path: file.digest for path, file in self.files.items()}
 
 
 class FileChange(LabelledEnum):
@@ -145,10 +145,10 @@ def _of_file(path: str, before: PackageFile | None, after: PackageFile | None, r
 def _lines(before: PackageFile | None, after: PackageFile | None, room: _Room) -> tuple[tuple[str, ...], str]:
     """The lines that are shown, and why they are not all."""
     texts: list[list[str]] = []
-    for each in (before, after):
-        if each is not None and each.content is None:
-            return (), "its text is not known any more" if each.size is None else "it is too large"
-        text = [] if each is None or each.content is None else _text(each.content)
+    for file in (before, after):
+        if file is not None and file.content is None:
+            return (), "its text is not known any more" if file.size is None else "it is too large"
+        text = [] if file is None or file.content is None else _text(file.content)
         if text is None:
             return (), "it is no text"
         texts.append(text)

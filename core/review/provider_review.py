@@ -95,14 +95,14 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def _rank(self) -> int:
-        loud = any(each.severity is Severity.ERROR for each in self.changes)
+        loud = any(change.severity is Severity.ERROR for change in self.changes)
         ranks = (
             self.alarmed,
             loud,
             any(row.objects and row.verdict is Verdict.DISOWNED for row in self.rows),
             any(row.objects for row in self.rows),
             self.objected,
-            not self.waiting and any(each.severity is Severity.WARNING for each in self.changes),
+            not self.waiting and any(change.severity is Severity.WARNING for change in self.changes),
             not self.waiting and self.incomplete,
             not self.waiting and bool(self.counts.get(Verdict.NEW)),
             not self.waiting and bool(self.changes),

@@ -31,11 +31,11 @@ def beyond_first(
     Where the first one does not have the release for every platform, or did not answer, `init` may end there or take
     another's package, and nothing is said.
     """
-    first = next((each for each in audit.source_answers if each.source.id in audit.chain[:1]), None)
-    if first is None or first.outcome is not Outcome.ANSWERED or any(_lacks(first, each) for each in platforms):
+    first = next((result for result in audit.source_answers if result.source.id in audit.chain[:1]), None)
+    if first is None or first.outcome is not Outcome.ANSWERED or any(_lacks(first, platform) for platform in platforms):
         return None
     taken = recorded(replace(audit, source_answers=(first,)), settings=settings, platforms=platforms)
-    others = tuple(each for each in added if each not in taken)
+    others = tuple(hash_ for hash_ in added if hash_ not in taken)
     return BeyondFirst(method=first.source.id, hashes=others) if others else None
 
 

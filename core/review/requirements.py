@@ -31,20 +31,20 @@ ApprovalOf = Callable[[Hash], Approval | None]
 
 def place_problems(address: ProviderAddress, requirements: Sequence[PolicyRequirement]) -> Iterator[Problem]:
     """Objections to where a provider comes from; they need no audit."""
-    for each in requirements:
-        if each.hosts is not None and address.hostname.ascii not in each.hosts:
+    for requirement in requirements:
+        if requirement.hosts is not None and address.hostname.ascii not in requirement.hosts:
             yield Problem(
                 code=ProblemCode.HOST_NOT_ALLOWED,
                 severity=Severity.ERROR,
-                message=f"{each.rule} does not allow providers from {_spelt(address.hostname)}",
-                hint=f"it allows {_names(each.hosts)}",
+                message=f"{requirement.rule} does not allow providers from {_spelt(address.hostname)}",
+                hint=f"it allows {_names(requirement.hosts)}",
             )
-        if each.namespaces is not None and address.namespace not in each.namespaces:
+        if requirement.namespaces is not None and address.namespace not in requirement.namespaces:
             yield Problem(
                 code=ProblemCode.NAMESPACE_NOT_ALLOWED,
                 severity=Severity.ERROR,
-                message=f"{each.rule} does not allow providers of the namespace {address.namespace}",
-                hint=f"it allows {_names(each.namespaces)}",
+                message=f"{requirement.rule} does not allow providers of the namespace {address.namespace}",
+                hint=f"it allows {_names(requirement.namespaces)}",
             )
 
 
@@ -59,13 +59,13 @@ def entry_problems(
 
     What could not be asked is no objection: then the requirement is open, and the audit is incomplete.
     """
-    for each in requirements:
-        if each.signed:
-            yield from _unsigned(entry, evidence, each, approved)
-        for scheme in sorted(each.signatures):
-            yield from _without_signature(entry, evidence, each, scheme, approved)
-        yield from _schemes(entry, each)
-        yield from _platforms(entry, evidence, each)
+    for requirement in requirements:
+        if requirement.signed:
+            yield from _unsigned(entry, evidence, requirement, approved)
+        for scheme in sorted(requirement.signatures):
+            yield from _without_signature(entry, evidence, requirement, scheme, approved)
+        yield from _schemes(entry, requirement)
+        yield from _platforms(entry, evidence, requirement)
 
 
 def unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ...]:
@@ -139,7 +139,7 @@ def covered_by(scheme: SignatureScheme, hash_: Hash, evidence: Evidence, approve
             case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, seen):
                 if _approved_by(scheme, archive, approved):
                     return True
-                if any(_of_scheme(each, scheme) for each in evidence.observations(archive)):
+                if any(_of_scheme(observation, scheme) for observation in evidence.observations(archive)):
                     return True
             case _:
                 pass
@@ -200,7 +200,7 @@ def _without_signature(
 
 def _schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[Problem]:
     for scheme in sorted(requirement.schemes):
-        if not any(each.scheme == scheme and each.usable for each in entry.hash_set):
+        if not any(hash_.scheme == scheme and hash_.usable for hash_ in entry.hash_set):
             yield Problem(
                 code=ProblemCode.SCHEME_REQUIRED,
                 subject=scheme,
@@ -244,7 +244,7 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
                     f" {requirement.rule} requires",
                     hint="choose a version that has one, or take the platform out of the rule",
                 )
-            elif not any(each.scheme in schemes and _unchecked(each, evidence) for each in entry.hash_set):
+            elif not any(hash_.scheme in schemes and _unchecked(hash_, evidence) for hash_ in entry.hash_set):
                 yield Problem(
                     code=ProblemCode.PLATFORM_UNCHECKED,
                     subject=subject,

@@ -72,14 +72,17 @@ class Review(Struct, frozen=True, kw_only=True):
         return replace(
             self,
             providers=tuple(
-                self._judged(each.entry, audit) if each.address == audit.address else each for each in self.providers
+                self._judged(provider.entry, audit) if provider.address == audit.address else provider
+                for provider in self.providers
             ),
         )
 
     def with_standards(self, standards: Standards) -> Review:
         """The review held against other standards; every audit that has ended is judged anew by them."""
         held = replace(self, standards=standards)
-        return replace(held, providers=tuple(held._judged(each.entry, each.audit) for each in self.providers))
+        return replace(
+            held, providers=tuple(held._judged(provider.entry, provider.audit) for provider in self.providers)
+        )
 
     def _judged(self, entry: LockedProvider, audit: Audit | None) -> ProviderReview:
         return review_provider(entry, audit, settings=self.settings, platforms=self.platforms, standards=self.standards)
@@ -90,9 +93,9 @@ class Review(Struct, frozen=True, kw_only=True):
 
     def provider(self, address: ProviderAddress) -> ProviderReview:
         """One provider; raises KeyError for one that the lock file does not have."""
-        for each in self.providers:
-            if each.address == address:
-                return each
+        for provider in self.providers:
+            if provider.address == address:
+                return provider
         raise KeyError(str(address))
 
     def decision(self, provider: ProviderReview, row: HashRow) -> Decision:
@@ -145,10 +148,10 @@ class Review(Struct, frozen=True, kw_only=True):
     @property
     def _proposed(self) -> Problem | None:
         """How it would end by what the change proposes, once everything is audited."""
-        judged = [each.proposed for each in self.providers]
-        if self.standards.proposed is None or any(each.waiting for each in self.providers):
+        judged = [provider.proposed for provider in self.providers]
+        if self.standards.proposed is None or any(provider.waiting for provider in self.providers):
             return None
-        code = _code_of([each for each in judged if each is not None], self.standards.proposed.problems)
+        code = _code_of([provider for provider in judged if provider is not None], self.standards.proposed.problems)
         own = _code_of(self.providers, self.standards.problems)
         same = "too" if code is own else f"not {int(own)}"
         return Problem(
@@ -164,7 +167,9 @@ class Review(Struct, frozen=True, kw_only=True):
         """Entries that the base has and the lock file has not, but for those that moved to another registry."""
         moved = {entry.address for side in self.standards.sides for entry in side.moved.values()}
         return tuple(
-            each for each in removed_entries(self.lock_file, self.standards.sides) if each.address not in moved
+            provider
+            for provider in removed_entries(self.lock_file, self.standards.sides)
+            if provider.address not in moved
         )
 
     @property
@@ -173,7 +178,7 @@ class Review(Struct, frozen=True, kw_only=True):
         sides = self.standards.sides
         if any(side.lock_file is None or side.renamed_from for side in sides):
             return True
-        return bool(sides) and (any(each.changes for each in self.providers) or bool(self.removed))
+        return bool(sides) and (any(provider.changes for provider in self.providers) or bool(self.removed))
 
     @property
     def loudest(self) -> tuple[ProviderReview, Problem] | None:
@@ -187,7 +192,7 @@ class Review(Struct, frozen=True, kw_only=True):
     @property
     def counts(self) -> Mapping[Verdict, int]:
         """How many hashes have each verdict; hashes whose audit has not ended are not counted."""
-        return Counter(row.verdict for each in self.providers if not each.waiting for row in each.rows)
+        return Counter(row.verdict for provider in self.providers if not provider.waiting for row in provider.rows)
 
     @property
     def exit_code(self) -> ExitCode:
@@ -203,7 +208,7 @@ class Review(Struct, frozen=True, kw_only=True):
         """The same while audits are `running` or not: what waits for one that never comes was not checked."""
         if self.exit_code is ExitCode.FINDINGS:
             return Answer.FINDINGS
-        if running and any(each.waiting for each in self.providers):
+        if running and any(provider.waiting for provider in self.providers):
             return Answer.CHECKING
         return Answer.INCOMPLETE if self.exit_code is ExitCode.INCOMPLETE else Answer.GOOD
 
@@ -211,10 +216,10 @@ class Review(Struct, frozen=True, kw_only=True):
 def _code_of(providers: Iterable[ProviderReview], problems: Iterable[Problem]) -> ExitCode:
     known = tuple(problems)
     own = code_for(
-        objected=any(each.severity is Severity.ERROR for each in known),
-        incomplete=any(each.code in _OPEN for each in known),
+        objected=any(problem.severity is Severity.ERROR for problem in known),
+        incomplete=any(problem.code in _OPEN for problem in known),
     )
-    return worst((own, *(each.exit_code for each in providers)))
+    return worst((own, *(provider.exit_code for provider in providers)))
 
 
 def _fits(decision: Decision, *, locked: bool) -> bool:

@@ -88,8 +88,8 @@ class HashRow(Struct, frozen=True, kw_only=True):
 def first_lines(entry: LockedProvider) -> dict[Hash, int]:
     """The locked hashes in their order, each with the first line that it stands in."""
     locked: dict[Hash, int] = {}
-    for each in entry.hashes:
-        locked.setdefault(each.hash, each.line)
+    for hash_ in entry.hashes:
+        locked.setdefault(hash_.hash, hash_.line)
     return locked
 
 
@@ -158,7 +158,7 @@ def _of_another_version(row: HashRow, foreign: Mapping[Hash, LockedElsewhere]) -
     text = f"also of {place}: {ONE_IS_RIGHT}" if way.undecided else f"belongs to {place}"
     belongs = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
     advice = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=way.remedy)
-    kept = tuple(each for each in row.reasons if each.tone is not Tone.ADVICE)
+    kept = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
     return replace(row, reasons=(belongs, *kept, advice))
 
 
@@ -177,7 +177,7 @@ def _held_against(
         )
     elif approval is not None:
         text = f"approved by {approval.by} on {approval.at:%Y-%m-%d}, until {approval.ends}: {approval.reason}"
-        advised = (each for each in reasons if each.tone is not Tone.ADVICE)
+        advised = (reason for reason in reasons if reason.tone is not Tone.ADVICE)
         reasons = (
             Reason(kind=ReasonKind.APPROVED, tone=Tone.FOR, text=text, evidence=(str(approval),)),
             *_signed(approval),
@@ -255,7 +255,7 @@ def _row(hash_: Hash, line: int | None, evidence: Evidence, recorded: str) -> Ha
 
 def _disposition(hash_: Hash, evidence: Evidence) -> HashDisposition:
     """What the sources said, of the mirrors whom the policy trusts, and the signers beside GPG's whom it names."""
-    before, judged = (each.dispositions.get(hash_, NOTHING) for each in (evidence.before_policy, evidence.audit))
+    before, judged = (audit.dispositions.get(hash_, NOTHING) for audit in (evidence.before_policy, evidence.audit))
     return replace(
         before,
         reported_by_trusted_mirror=judged.reported_by_trusted_mirror,

@@ -165,9 +165,15 @@ class KeyBlockReader:
             if keyring is None:
                 raise ToolError("gpg stored the keys elsewhere than in its home", hint=_KEYBOXD_HINT)
             kept = keyring.read_bytes()
-            listed = [one for one in read_certificates(log.data) if one.primary.fingerprint in accepted]
-            faults = tuple(dict.fromkeys(fault for one in listed if (fault := client_fault(one, shape, kept))))
-            usable = tuple(one for one in listed if not client_fault(one, shape, kept))
+            listed = [
+                certificate
+                for certificate in read_certificates(log.data)
+                if certificate.primary.fingerprint in accepted
+            ]
+            faults = tuple(
+                dict.fromkeys(fault for certificate in listed if (fault := client_fault(certificate, shape, kept)))
+            )
+            usable = tuple(certificate for certificate in listed if not client_fault(certificate, shape, kept))
             if not usable:
                 return KeyBlock(armor=armor, defect="; ".join(faults))
             return KeyBlock(
@@ -224,6 +230,6 @@ def client_fault(certificate: Certificate, shape: BlockShape, kept: bytes) -> st
         return f"subkey {unbound} is not validly signed by the key"
     own = shape.keys[fingerprint]
     wrong = (certificate.wrong_signature and not own.passed_over) or any(
-        each.rest[-_NUMBER_BYTES:] not in kept for each in own.certificates
+        packet.rest[-_NUMBER_BYTES:] not in kept for packet in own.certificates
     )
     return "something that the key is to have signed about itself carries a wrong signature" if wrong else ""

@@ -68,8 +68,8 @@ def _read(data: bytes) -> DetachedSignatures:
         readable=tuple(signature for signature, reason in zip(found, reasons, strict=True) if not reason),
         defect=defect,
         skipped=tuple(reason for reason in reasons if reason),
-        issuers=tuple(dict.fromkeys(name for one in found if (name := one.fingerprint or one.key_id))),
-        digest_algorithms=tuple(one.digest for one in found if one.digest),
+        issuers=tuple(dict.fromkeys(name for packet in found if (name := packet.fingerprint or packet.key_id))),
+        digest_algorithms=tuple(packet.digest for packet in found if packet.digest),
     )
 
 

@@ -84,12 +84,12 @@ def judge(
     state, detail = _state(candidate, log, valid, block, now)
     primary, key = candidate.certificate.primary, candidate.key
     found = candidate.certificate
-    others = (one for one in block.certificates if one is not found)
+    others = (certificate for certificate in block.certificates if certificate is not found)
     expiry = candidate.signature.expires
     return KeyJudgement(
         position=position,
         state=state,
-        keys=tuple(key_seen(one, block, now=now, limits=limits) for one in (found, *others)),
+        keys=tuple(key_seen(certificate, block, now=now, limits=limits) for certificate in (found, *others)),
         fingerprint=primary.fingerprint,
         signing_fingerprint=key.fingerprint,
         signed_at=signed_at,
@@ -199,10 +199,10 @@ def _stale(candidate: DecidingSignature, block: KeyBlock, now: datetime) -> str:
     """The clients ask of what the key signed about itself whether it has expired; gpg takes an older one instead."""
     for name, key in _named_keys(candidate):
         own = block.own_signature(key.fingerprint)
-        for each in () if own is None else (own, embedded(own)):
-            if each is not None and each.expires is not None and each.expires <= now:
-                return f"what says of {name} that it may sign expired on {each.expires:%Y-%m-%d}"
-            if each is not None and each.created is not None and each.created > now:
+        for packet in () if own is None else (own, embedded(own)):
+            if packet is not None and packet.expires is not None and packet.expires <= now:
+                return f"what says of {name} that it may sign expired on {packet.expires:%Y-%m-%d}"
+            if packet is not None and packet.created is not None and packet.created > now:
                 return f"what says of {name} that it may sign claims to be from the future"
     return ""
 

@@ -124,7 +124,7 @@ class _Draft(Struct):
     passed_over: bool = False
 
     def freeze(self) -> KeyShape:
-        main = min(self.identities.values(), key=lambda each: each.order, default=_Identity(own=self.own))
+        main = min(self.identities.values(), key=lambda identity: identity.order, default=_Identity(own=self.own))
         return KeyShape(
             primary=self.primary,
             own=main.own,
@@ -264,7 +264,11 @@ def _flags(signature: SignaturePacket) -> int:
 
 def _is_primary(signature: SignaturePacket | None) -> bool:
     subpackets = () if signature is None else signature.subpackets
-    said = [each.body for each in subpackets if each.kind == SubpacketType.PRIMARY_USER_ID and each.hashed]
+    said = [
+        subpacket.body
+        for subpacket in subpackets
+        if subpacket.kind == SubpacketType.PRIMARY_USER_ID and subpacket.hashed
+    ]
     return bool(said) and said[-1] > b"\0"
 
 
@@ -277,7 +281,7 @@ def _newer(known: SignaturePacket | None, signature: SignaturePacket) -> Signatu
 
 def _names(signature: SignaturePacket, fingerprint: str) -> bool:
     """Whether a signature names the key as its maker. As for the clients, a fingerprint weighs more than a key ID."""
-    named = [each.body for each in signature.subpackets if each.kind == SubpacketType.ISSUER_FINGERPRINT]
+    named = [subpacket.body for subpacket in signature.subpackets if subpacket.kind == SubpacketType.ISSUER_FINGERPRINT]
     if named:
         return named[-1][1:].hex().upper() == fingerprint
     return signature.key_id != "" and fingerprint.endswith(signature.key_id)

@@ -70,7 +70,10 @@ class SignaturePacket(Struct, frozen=True, kw_only=True):
     @property
     def critical_notation(self) -> bool:
         """Whether it covers a notation that who does not know it must not pass over."""
-        return any(each.kind == SubpacketType.NOTATION and each.critical and each.hashed for each in self.subpackets)
+        return any(
+            subpacket.kind == SubpacketType.NOTATION and subpacket.critical and subpacket.hashed
+            for subpacket in self.subpackets
+        )
 
     def naming(self, key_id: str) -> bytes:
         """The same packet with nothing beside what it covers but its maker's ID.
@@ -101,7 +104,7 @@ def read_signature(packet: Packet) -> SignaturePacket:
 
 def embedded(signature: SignaturePacket) -> SignaturePacket | None:
     """The signature that a signature holds, as a subkey's over its primary key. Raises as `read_signature` does."""
-    held = (each.body for each in signature.subpackets if each.kind == SubpacketType.EMBEDDED_SIGNATURE)
+    held = (subpacket.body for subpacket in signature.subpackets if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE)
     return next((read_signature(Packet(tag=Tag.SIGNATURE, body=body, raw=b"")) for body in held), None)
 
 
@@ -151,7 +154,7 @@ def _version_6(packet: Packet) -> SignaturePacket:
         raise MalformedPacketError("a signature's salt has the wrong length")
     hashed = tuple(read_subpackets(body[8:hashed_end], hashed=True))
     require_well_formed(hashed)
-    if any(each.kind == SubpacketType.ISSUER for each in hashed):
+    if any(subpacket.kind == SubpacketType.ISSUER for subpacket in hashed):
         raise MalformedPacketError("a signature of version 6 names a key as older ones do")
     key_id, fingerprint = _issuer(hashed, 6)
     if not key_id:
@@ -237,13 +240,13 @@ def _expires(subpackets: tuple[Subpacket, ...], created: datetime | None) -> dat
 
 
 def _last(subpackets: tuple[Subpacket, ...], kind: SubpacketType) -> int | None:
-    found = [each.body for each in subpackets if each.kind == kind and each.hashed]
+    found = [subpacket.body for subpacket in subpackets if subpacket.kind == kind and subpacket.hashed]
     return int.from_bytes(found[-1], "big") if found else None
 
 
 def unknown_to_gpg(signature: SignaturePacket) -> int | None:
     """A critical subpacket that the clients know and gpg does not, which calls every such signature bad."""
-    critical = (each.kind for each in signature.subpackets if each.critical and each.hashed)
+    critical = (subpacket.kind for subpacket in signature.subpackets if subpacket.critical and subpacket.hashed)
     return next((kind for kind in critical if kind in _CRITICAL_UNKNOWN_TO_GPG), None)
 
 

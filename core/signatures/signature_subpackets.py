@@ -84,16 +84,16 @@ def read_subpackets(area: bytes, *, hashed: bool) -> Iterator[Subpacket]:
 
 def require_well_formed(subpackets: tuple[Subpacket, ...]) -> None:
     """Raises MalformedPacketError for what a client refuses, though gpg passes over it."""
-    for each in subpackets:
-        if each.hashed and not _has_its_length(each):
-            raise MalformedPacketError(f"a signature's subpacket {each.kind} has the wrong length")
-        if _is_disputed(each):
+    for subpacket in subpackets:
+        if subpacket.hashed and not _has_its_length(subpacket):
+            raise MalformedPacketError(f"a signature's subpacket {subpacket.kind} has the wrong length")
+        if _is_disputed(subpacket):
             raise MalformedPacketError(
-                f"a signature's subpacket {each.kind} makes one of the clients alone pass over it"
+                f"a signature's subpacket {subpacket.kind} makes one of the clients alone pass over it"
             )
-    if not any(each.hashed and each.kind == SubpacketType.CREATED for each in subpackets):
+    if not any(subpacket.hashed and subpacket.kind == SubpacketType.CREATED for subpacket in subpackets):
         raise MalformedPacketError("a signature does not say when it was made")
-    embedded = [each.body for each in subpackets if each.kind == SubpacketType.EMBEDDED_SIGNATURE]
+    embedded = [subpacket.body for subpacket in subpackets if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE]
     if len(embedded) > 1:
         raise MalformedPacketError("a signature holds several others")
     for body in embedded:

@@ -118,7 +118,9 @@ class SignatureVerifier:
         """
         now = self._clock()
         block = self._read_block(armor, _Work(now=now, cancellation=Cancellation(), allowance=current_allowance()))
-        return block.defect, tuple(key_seen(one, block, now=now, limits=self._limits) for one in block.certificates)
+        return block.defect, tuple(
+            key_seen(certificate, block, now=now, limits=self._limits) for certificate in block.certificates
+        )
 
     def _verify(
         self,
@@ -175,7 +177,9 @@ class SignatureVerifier:
             case DecidingSignature() as candidate:
                 return self._check(job, block, candidate, position)
             case Undecided(state=state, detail=detail):
-                keys = tuple(key_seen(one, block, now=job.now, limits=self._limits) for one in block.certificates)
+                keys = tuple(
+                    key_seen(certificate, block, now=job.now, limits=self._limits) for certificate in block.certificates
+                )
                 return KeyJudgement(position=position, state=state, keys=keys, detail=detail)
             case never:
                 assert_never(never)

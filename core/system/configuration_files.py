@@ -56,7 +56,7 @@ class FolderFiles:
                     raise UnreadableProblem(f"{path.name} lies outside of the repository")
                 return None
             with os.scandir(real) as entries:
-                names = [each.name for each, _ in zip(entries, range(self._limits.names + 1), strict=False)]
+                names = [entry.name for entry, _ in zip(entries, range(self._limits.names + 1), strict=False)]
         except (FileNotFoundError, NotADirectoryError):
             return None
         except (OSError, ValueError) as error:

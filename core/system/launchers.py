@@ -63,7 +63,7 @@ def _words(command: str) -> list[str]:
 
 
 def _usual(environ: Mapping[str, str]) -> list[str]:
-    found = next((each for each in _EDITORS if find_program(each, environ) is not None), "")
+    found = next((editor for editor in _EDITORS if find_program(editor, environ) is not None), "")
     if not found:
         raise ToolError("no editor is known", hint="set EDITOR to the one that you like")
     return [found]
@@ -106,7 +106,7 @@ def browser_command(environ: Mapping[str, str], address: str) -> list[str]:
         words = _words(named)
         rest = [each.replace("%s", address) for each in words[1:]]
         return [_program(words[0], environ), *rest, *([] if "%s" in named else [address])]
-    found = next((each for each in (find_program(name, environ) for name in _OPENERS) if each is not None), None)
+    found = next((path for path in (find_program(name, environ) for name in _OPENERS) if path is not None), None)
     if found is None:
         raise ToolError("no program opens a browser here", hint="copy the address instead, or set BROWSER")
     return [str(found), address]

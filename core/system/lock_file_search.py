@@ -61,25 +61,25 @@ def files_below(top: Path) -> Iterator[FoundLockFile | LinkedFolder | Unreadable
         here = waiting.pop()
         try:
             with os.scandir(here.folder) as entries:
-                found = sorted(entries, key=lambda each: each.name)
+                found = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
             yield UnreadableFolder(path=here.folder, reason=error.strerror or "it cannot be opened")
             continue
         repository = here.repository
-        if not here.cache and any(each.name == _VERSION_CONTROL for each in found):
+        if not here.cache and any(entry.name == _VERSION_CONTROL for entry in found):
             repository = here.folder
-        for each in found:
-            if is_lock_file_name(each.name):
-                yield FoundLockFile(path=here.folder / each.name, repository=repository, cache=here.cache)
+        for entry in found:
+            if is_lock_file_name(entry.name):
+                yield FoundLockFile(path=here.folder / entry.name, repository=repository, cache=here.cache)
         below = []
-        for each in found:
-            if each.name == _VERSION_CONTROL:
+        for entry in found:
+            if entry.name == _VERSION_CONTROL:
                 continue
-            if each.is_dir(follow_symlinks=False):
-                cache = here.cache or (each.name if each.name in _CACHES else "")
-                below.append(_Waiting(here.folder / each.name, repository, cache))
-            elif not here.cache and each.is_symlink() and _leads_to_folder(each):
-                yield LinkedFolder(path=here.folder / each.name)
+            if entry.is_dir(follow_symlinks=False):
+                cache = here.cache or (entry.name if entry.name in _CACHES else "")
+                below.append(_Waiting(here.folder / entry.name, repository, cache))
+            elif not here.cache and entry.is_symlink() and _leads_to_folder(entry):
+                yield LinkedFolder(path=here.folder / entry.name)
         waiting += reversed(below)
 
 
@@ -88,7 +88,7 @@ def beside(path: Path) -> Iterator[Path]:
     folder = path if path.is_dir() else path.parent
     with contextlib.suppress(OSError, ValueError):
         names = sorted(os.listdir(folder))  # noqa: PTH208 - the names alone
-        others = (folder / each for each in names if is_lock_file_name(each) and each != LOCK_FILE_NAME)
+        others = (folder / name for name in names if is_lock_file_name(name) and name != LOCK_FILE_NAME)
         yield from (each for each in others if each != path and not _is_same(each, folder / LOCK_FILE_NAME))
 
 
@@ -108,11 +108,11 @@ def first_below(top: Path) -> Path | None:
             return None
         folder = waiting.popleft()
         with contextlib.suppress(OSError), os.scandir(folder) as entries:
-            for each in sorted(entries, key=lambda entry: entry.name):
-                if each.name == LOCK_FILE_NAME and folder != top:
-                    return folder / each.name
-                if each.name not in _CACHES and each.name != _VERSION_CONTROL and each.is_dir(follow_symlinks=False):
-                    waiting.append(folder / each.name)
+            for entry in sorted(entries, key=lambda entry: entry.name):
+                if entry.name == LOCK_FILE_NAME and folder != top:
+                    return folder / entry.name
+                if entry.name not in _CACHES and entry.name != _VERSION_CONTROL and entry.is_dir(follow_symlinks=False):
+                    waiting.append(folder / entry.name)
     return None
 
 

@@ -60,7 +60,7 @@ def find_program(
     """The first program of a name, with one of some endings, on the search path; None when there is none."""
     folders = search_path(environ, separator=separator)
     programs = (Path(folder, f"{name}{ending}") for folder in folders for ending in endings)
-    return next((each for each in programs if os.access(each, os.X_OK) and each.is_file()), None)
+    return next((program for program in programs if os.access(program, os.X_OK) and program.is_file()), None)
 
 
 def temporary_folder() -> str:

@@ -118,9 +118,9 @@ def _changed(path: Path, what: str) -> FileChangedError:
 
 def upwards(folder: Path, top: Path | None = None) -> Iterator[Path]:
     """An absolute folder and those above it, up to `top`, or to the root of the file system."""
-    for each in (folder, *folder.parents):
-        yield each
-        if each == top:
+    for path in (folder, *folder.parents):
+        yield path
+        if path == top:
             return
 
 

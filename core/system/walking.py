@@ -28,15 +28,15 @@ def walked(
         links: set[str] = set()
         try:
             with os.scandir(place) as entries:
-                for each in entries:
-                    (folders if _is_folder(each) else others).append(each.name)
-                    if each.is_symlink():
-                        links.add(each.name)
+                for entry in entries:
+                    (folders if _is_folder(entry) else others).append(entry.name)
+                    if entry.is_symlink():
+                        links.add(entry.name)
         except OSError as error:
             unread(error)
             continue
         yield place, folders, others
-        waiting += (os.path.join(place, each) for each in reversed(folders) if each not in links)  # noqa: PTH118
+        waiting += (os.path.join(place, folder) for folder in reversed(folders) if folder not in links)  # noqa: PTH118
 
 
 def _is_folder(entry: os.DirEntry[str]) -> bool:

@@ -53,8 +53,8 @@ def _written(value: str, *, in_json: bool) -> str:
 
 def _with(body: Body, texts: Mapping[Span, str], done: set[Span]) -> Body:
     return Body(
-        tuple(_attribute(each, texts, done) for each in body.attributes),
-        tuple(Block(each.type, each.labels, _with(each.body, texts, done), each.line) for each in body.blocks),
+        tuple(_attribute(attribute, texts, done) for attribute in body.attributes),
+        tuple(Block(block.type, block.labels, _with(block.body, texts, done), block.line) for block in body.blocks),
     )
 
 

@@ -26,7 +26,7 @@ def chosen_names(names: Iterable[str], client: Client) -> list[str]:
     OpenTofu reads `x.tofu` instead of `x.tf` where both are there. Terraform does not know `.tofu`. Both pass over
     hidden files, and over the backups that editors leave.
     """
-    ours = {each for each in names if is_configuration(each)}
+    ours = {name for name in names if is_configuration(name)}
     if client is Client.TERRAFORM:
         return sorted(each for each in ours if ".tofu" not in _ending(each))
     return sorted(each for each in ours if _in_place_of(each) not in ours)
@@ -45,7 +45,7 @@ def _in_place_of(name: str) -> str:
 
 
 def _ending(name: str) -> str:
-    return max((each for each in _ENDINGS if name.endswith(each) and name != each), key=len, default="")
+    return max((ending for ending in _ENDINGS if name.endswith(ending) and name != ending), key=len, default="")
 
 
 def is_test(name: str) -> bool:

@@ -48,7 +48,7 @@ class Required(Struct, frozen=True, kw_only=True):
 
         That it is not required is certain only where nothing is `open`.
         """
-        return any(address in each.addresses for each in self.requirements)
+        return any(address in requirement.addresses for requirement in self.requirements)
 
     def constraints_on(self, address: ProviderAddress) -> str | None:
         """What is asked of a provider's version, as a lock file records it; empty for nothing.
@@ -56,7 +56,7 @@ class Required(Struct, frozen=True, kw_only=True):
         None where it cannot be told: the provider is not required, a constraint is computed or malformed, or more may
         be required than was read.
         """
-        found = [each.constraints for each in self.requirements if address in each.addresses]
+        found = [requirement.constraints for requirement in self.requirements if address in requirement.addresses]
         if not found or not self.found or self.open:
             return None
         texts: set[str] = set()
@@ -71,7 +71,7 @@ class Required(Struct, frozen=True, kw_only=True):
 
     def leaves_host_open(self, address: ProviderAddress) -> bool:
         """Whether the provider is required only by addresses that leave the host to the client."""
-        return all(each.any_host for each in self.requirements if address in each.addresses)
+        return all(requirement.any_host for requirement in self.requirements if address in requirement.addresses)
 
 
 NOTHING_REQUIRED: Final = Required()
@@ -120,7 +120,9 @@ def module_of(files: Iterable[SourceFile]) -> Module:
         for source in sources:
             by_source.setdefault(source, set()).update(asked.get(name, set()))
     requirements = frozenset(
-        each for source in sorted(by_source) if (each := _requirement(source, by_source[source], open_)) is not None
+        requirement
+        for source in sorted(by_source)
+        if (requirement := _requirement(source, by_source[source], open_)) is not None
     )
     found = tuple(each for file in everything for each in _calls(file))
     calls = tuple(dict.fromkeys(each for each in found if each is not None and each.startswith(_LOCAL)))
@@ -186,7 +188,7 @@ def _sources(name: str, value: Value) -> set[str] | None:
 def _used(body: Body) -> Iterator[str]:
     """The local names of the providers that blocks need, declared or not."""
     for block in body.of_type("provider"):
-        yield from (each.lower() for each in block.labels[:1])
+        yield from (label.lower() for label in block.labels[:1])
     for block in (*body.of_type(*_USING), *(inner for each in body.of_type("check") for inner in each.body.blocks)):
         yield from _of_resource(block)
     for block in body.of_type("import"):
@@ -197,7 +199,7 @@ def _used(body: Body) -> Iterator[str]:
 
 def _of_resource(block: Block) -> Iterator[str]:
     chosen = [name for value in block.body.values("provider") for name in _names(value)[:1]]
-    yield from chosen or (_prefix(each) for each in block.labels[:1])
+    yield from chosen or (_prefix(label) for label in block.labels[:1])
 
 
 def _names(value: Value) -> tuple[str, ...]:
@@ -212,7 +214,7 @@ def _prefix(type_: str) -> str:
 
 def _used_by_tests(body: Body) -> Iterator[str]:
     for block in body.of_type("provider", "mock_provider"):
-        yield from (each.lower() for each in block.labels[:1])
+        yield from (label.lower() for label in block.labels[:1])
 
 
 def _calls(file: SourceFile) -> Iterator[str | None]:
@@ -229,8 +231,8 @@ def _requirement(source: str, versions: set[str | None], open_: list[str]) -> Pr
     except InvalidAddressError:
         open_.append(f"“{source}” is not the address of a provider")
         return None
-    builtin = {each.namespace for each in found} == {BUILTIN_NAMESPACE}
-    if builtin and all(each.hostname.ascii in BUILTIN_HOSTS for each in found):
+    builtin = {address.namespace for address in found} == {BUILTIN_NAMESPACE}
+    if builtin and all(address.hostname.ascii in BUILTIN_HOSTS for address in found):
         return None
-    known = frozenset(each for each in versions if each is not None)
+    known = frozenset(version for version in versions if version is not None)
     return ProviderRequirement(addresses=found, constraints=known if len(known) == len(versions) else None)

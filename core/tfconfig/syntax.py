@@ -66,11 +66,11 @@ class Body(Struct, frozen=True):
 
     def values(self, name: str) -> tuple[Value, ...]:
         """What the attribute is set to, each time."""
-        return tuple(each.value for each in self.attributes if each.name == name)
+        return tuple(attribute.value for attribute in self.attributes if attribute.name == name)
 
     def of_type(self, *types: str) -> tuple[Block, ...]:
         """The blocks of these types."""
-        return tuple(each for each in self.blocks if each.type in types)
+        return tuple(block for block in self.blocks if block.type in types)
 
 
 class UnreadableProblem(Exception):  # noqa: N818

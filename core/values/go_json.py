@@ -197,7 +197,7 @@ def _first_real(types: tuple[inspect.Type, ...]) -> inspect.Type:
 def _fields(cls: type) -> tuple[dict[str, inspect.Type], dict[str, str]]:
     """The types of a struct's members by their names, and those names by what is compared."""
     described = cast("inspect.StructType", _type_info(cls))
-    fields = {each.encode_name: each.type for each in described.fields}
+    fields = {field.encode_name: field.type for field in described.fields}
     return fields, {_folded(name): name for name in fields}
 
 

@@ -53,7 +53,7 @@ class ProviderPattern(Struct, frozen=True, eq=False):
     @classmethod
     def parse_for(cls, text: str, clients: Iterable[Client]) -> tuple[Self, ...]:
         """What the text stands for to each of the clients; one pattern where it names a host. Raises as `parse`."""
-        return tuple(dict.fromkeys(cls.parse(text, default_registry=each.default_registry) for each in clients))
+        return tuple(dict.fromkeys(cls.parse(text, default_registry=client.default_registry) for client in clients))
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, ProviderPattern) and self._parts == other._parts
@@ -86,8 +86,10 @@ def as_read_by(patterns: Sequence[ProviderPattern], client: Client | None) -> tu
     if client is None:
         return tuple(patterns)
     meant = frozenset(patterns)
-    own = {each: ProviderPattern.parse(each.text, default_registry=client.default_registry) for each in patterns}
-    return tuple(each for each in patterns if own[each] == each or own[each] not in meant)
+    own = {
+        pattern: ProviderPattern.parse(pattern.text, default_registry=client.default_registry) for pattern in patterns
+    }
+    return tuple(pattern for pattern in patterns if own[pattern] == pattern or own[pattern] not in meant)
 
 
 def selects(

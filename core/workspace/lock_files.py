@@ -127,7 +127,7 @@ class _Total:
     def add(self, lock_file: LockFile) -> None:
         """Count one more lock file. Raises InputError when there is too much."""
         for entry in lock_file.entries:
-            self._seen.update((entry.address, entry.version, each) for each in entry.hash_set or (None,))
+            self._seen.update((entry.address, entry.version, hash_) for hash_ in entry.hash_set or (None,))
             if len(self._seen) > MAX_HASHES:
                 raise InputError(
                     f"the lock files of this run have more than {MAX_HASHES} different hashes, which is the limit",
@@ -137,8 +137,8 @@ class _Total:
 
 def _held_against_each_other(files: tuple[Loaded, ...]) -> tuple[Loaded, ...]:
     """The files with what they lock for different versions of one provider among what each is held against."""
-    in_run = locked_in_run(each.lock_file for each in files if each.lock_file is not None)
-    return tuple(replace(each, standards=each.standards.with_run(in_run)) for each in files) if in_run else files
+    in_run = locked_in_run(file.lock_file for file in files if file.lock_file is not None)
+    return tuple(replace(file, standards=file.standards.with_run(in_run)) for file in files) if in_run else files
 
 
 def load_displaced(
@@ -171,7 +171,7 @@ def _searched(
         left_out += tree.left_out
         hidden = () if base_files is None else tuple(base_files.out_of_sight(tree))
         paths = {each.path for each in hidden}
-        yield from (each for each in tree.files if isinstance(each, LockFileError) or each not in paths)
+        yield from (file for file in tree.files if isinstance(file, LockFileError) or file not in paths)
         yield from hidden
         if tree.nothing is not None and not hidden:
             yield tree.nothing
@@ -195,7 +195,7 @@ def _displaced(
     path = displaced.path
     try:
         sides = base_files.sides(displaced)
-        named = next((each.client for each in sides if each.client is not None), None)
+        named = next((side.client for side in sides if side.client is not None), None)
         loaded = read(path, client=given or named) if displaced.how.readable else None
         if loaded is not None and loaded.lock_file is None:
             return loaded
@@ -263,9 +263,9 @@ def problems_of(error: LockFileError) -> tuple[FileProblem, ...]:
 def within_limits(files: Iterable[Loaded]) -> None:
     """Raises InputError for more hashes than a run may have."""
     total = _Total()
-    for each in files:
-        if each.lock_file is not None:
-            total.add(each.lock_file)
+    for file in files:
+        if file.lock_file is not None:
+            total.add(file.lock_file)
 
 
 def _of_diagnostic(diagnostic: Diagnostic) -> FileProblem:

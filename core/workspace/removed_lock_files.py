@@ -162,7 +162,7 @@ class BaseFiles:
             found = self._finder.standards(lock_file, base=self._base)
         except GitError:  # what is behind the link is in another repository, or in none
             found = self._finder.standards(lock_file)
-        others = (each for each in found.problems if each.code not in _ABOUT_ANOTHER_PLACE)
+        others = (problem for problem in found.problems if problem.code not in _ABOUT_ANOTHER_PLACE)
         own = self._problems(displaced, lock_file, sides, moved=moved)
         return replace(found, sides=sides, problems=(*own, *others))
 
@@ -260,7 +260,7 @@ class BaseFiles:
         last = folder_with_git(named)
         for entry in dict.fromkeys((named, real)):
             folders = [each for each in (entry, *entry.parents) if os.path.realpath(each) == str(each)]
-            for root in reversed([each for each in folders if os.path.lexists(each / ".git")]):
+            for root in reversed([folder for folder in folders if os.path.lexists(folder / ".git")]):
                 try:
                     tracking = self._opened(root)
                 except GitError:
@@ -302,7 +302,9 @@ def emptied(lock_file: LockFile) -> LockFile:
 
 def moved_places(standards: Iterable[Standards]) -> frozenset[bytes]:
     """Where the lock files lay at the base that have another place now."""
-    return frozenset(os.fsencode(side.renamed_from) for each in standards for side in each.sides if side.renamed_from)
+    return frozenset(
+        os.fsencode(side.renamed_from) for context in standards for side in context.sides if side.renamed_from
+    )
 
 
 def _is_named_so(path: bytes) -> bool:

@@ -214,7 +214,11 @@ def test_a_token_goes_where_its_host_leads_and_the_report_says_so(scene: Scene, 
     scene.lock(replace(entry(served), address=f"{HOST}/acme/widget"))
     scene.environment["TF_TOKEN_registry_example_test"] = "sesame"
     done = scene.check(*BOTH, expected=0)
-    told = {(each.host, each.path.rpartition("/")[2]) for each in scene.server.journal.requests if each.authorization}
+    told = {
+        (request.host, request.path.rpartition("/")[2])
+        for request in scene.server.journal.requests
+        if request.authorization
+    }
     assert told == {(HOST, "terraform.json"), (api, "versions"), (api, "amd64"), (api, "arm64")}
     (finding,) = done.provider("widget")["findings"]
     assert finding["token_hosts"] == [HOST, api]

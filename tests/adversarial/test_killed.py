@@ -130,7 +130,7 @@ def test_a_lock_file_is_the_old_or_the_new_one_whenever_the_process_is_killed(ki
 def test_a_backfill_goes_on_from_wherever_it_was_killed(kills: Kills) -> None:
     made = Registry([target("one"), target("one", platform="darwin_arm64"), target("two")])
     made.write(kills.before)
-    lines = [journal_line(each) for each in made.targets]
+    lines = [journal_line(made_target) for made_target in made.targets]
     (kills.after / JOURNAL).write_bytes(b"".join(map(written, lines)))
     *killed, survived = kills.of("backfill")
     assert len(killed) >= 20
@@ -146,8 +146,8 @@ def test_a_backfill_goes_on_from_wherever_it_was_killed(kills: Kills) -> None:
         assert files(place) == new
         assert list(place.rglob("*.tmp")) == []
         assert (place / JOURNAL).read_bytes() == (kills.after / JOURNAL).read_bytes()
-    for each in made.targets:
-        each.h1, each.size = each.right_h1, len(each.body)
+    for made_target in made.targets:
+        made_target.h1, made_target.size = made_target.right_h1, len(made_target.body)
     assert new == [made.file("acme", name) for name in ("one", "two")]
 
 

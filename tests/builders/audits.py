@@ -264,17 +264,20 @@ def origin_with(*platforms: Platform, listed_too: Iterable[Platform] = (), authe
     """
     every = (*platforms, *listed_too)
     observations: list[tuple[Hash, Observation]] = []
-    for each in every:
+    for platform in every:
         if authenticated:
-            observations.append((zh(str(each)), signed(each)))
-        observations.append((zh(str(each)), reported(each)))
-    for each in platforms:
-        observations.append((zh(str(each)), computed(each, package_zh=zh(str(each)))))
-        observations.append((h1(str(each)), computed(each, package_zh=zh(str(each)))))
+            observations.append((zh(str(platform)), signed(platform)))
+        observations.append((zh(str(platform)), reported(platform)))
+    for platform in platforms:
+        observations.append((zh(str(platform)), computed(platform, package_zh=zh(str(platform)))))
+        observations.append((h1(str(platform)), computed(platform, package_zh=zh(str(platform)))))
     return answer(
         ORIGIN,
         *observations,
         platforms=every,
-        lists=[zh_list(*(zh(str(each)) for each in every), authenticated=authenticated)],
-        packages=[package(each, zh=zh(str(each)), h1=h1(str(each)), promised=[zh(str(each))]) for each in platforms],
+        lists=[zh_list(*(zh(str(platform)) for platform in every), authenticated=authenticated)],
+        packages=[
+            package(platform, zh=zh(str(platform)), h1=h1(str(platform)), promised=[zh(str(platform))])
+            for platform in platforms
+        ],
     )

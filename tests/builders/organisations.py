@@ -104,7 +104,7 @@ def missing(name: str, message: str = "there is no folder") -> RepositoryResult:
 
 def organisation(*repositories: RepositoryResult) -> OrganisationResult:
     """A run over these."""
-    files = tuple(file.result for each in repositories for file in each.files)
+    files = tuple(file.result for result in repositories for file in result.files)
     return OrganisationResult(
         repositories=repositories, run=RunResult(sources=(ORIGIN,), files=files), standards_at="HEAD"
     )

@@ -90,9 +90,9 @@ def policy(*rules: TrustedKey | TrustedMirror | PolicyRequirement) -> Policy:
     """A policy file with these blocks."""
     return Policy(
         path=POLICY,
-        keys=tuple(each for each in rules if isinstance(each, TrustedKey)),
-        mirrors=tuple(each for each in rules if isinstance(each, TrustedMirror)),
-        requirements=tuple(each for each in rules if isinstance(each, PolicyRequirement)),
+        keys=tuple(rule for rule in rules if isinstance(rule, TrustedKey)),
+        mirrors=tuple(rule for rule in rules if isinstance(rule, TrustedMirror)),
+        requirements=tuple(rule for rule in rules if isinstance(rule, PolicyRequirement)),
     )
 
 
@@ -127,17 +127,17 @@ def base(lock_file: LockFile | None, *audits: Audit, name: str = "origin/main") 
 def signed_document(document: Document, signers: Sequence[str], *platforms: Platform) -> list[tuple[Hash, Observation]]:
     """What a list of the `zh` hashes of these platforms' packages makes of them, signed by all of these keys."""
     seen: list[tuple[Hash, Observation]] = []
-    for each in platforms:
-        seen += [(zh(str(each)), signed(each, fingerprint=signer, document=document)) for signer in signers]
-        seen.append((zh(str(each)), reported(each, document=document)))
+    for platform in platforms:
+        seen += [(zh(str(platform)), signed(platform, fingerprint=signer, document=document)) for signer in signers]
+        seen.append((zh(str(platform)), reported(platform, document=document)))
     return seen
 
 
 def given_out(*platforms: Platform, refused: str = "") -> list[tuple[Hash, Observation]]:
     """What the origin's packages of these platforms hash to."""
     return [
-        (make(str(each)), computed(each, package_zh=zh(str(each)), refused=refused))
-        for each in platforms
+        (make(str(platform)), computed(platform, package_zh=zh(str(platform)), refused=refused))
+        for platform in platforms
         for make in (zh, h1_of)
     ]
 
@@ -150,7 +150,7 @@ def two_documents(linux_signers: Sequence[str], darwin_signers: Sequence[str], *
         *signed_document(DARWIN_SUMS, darwin_signers, DARWIN),
         *given_out(*downloaded),
         platforms=[LINUX, DARWIN],
-        packages=[package(each, zh=zh(str(each)), h1=h1_of(str(each))) for each in downloaded],
+        packages=[package(platform, zh=zh(str(platform)), h1=h1_of(str(platform))) for platform in downloaded],
         lists=[
             zh_list(
                 zh(str(LINUX)),
@@ -173,10 +173,13 @@ def signed_by(*signers: str, downloaded: Iterable[Platform] = (), listed_too: It
         *origin_document,
         *given_out(*given),
         platforms=every,
-        packages=[package(each, zh=zh(str(each)), h1=h1_of(str(each)), promised=[zh(str(each))]) for each in given],
+        packages=[
+            package(platform, zh=zh(str(platform)), h1=h1_of(str(platform)), promised=[zh(str(platform))])
+            for platform in given
+        ],
         lists=[
             zh_list(
-                *(zh(str(each)) for each in every),
+                *(zh(str(platform)) for platform in every),
                 documents=(LINUX_SUMS,),
                 signers=signers,
                 authenticated=bool(signers),

@@ -48,7 +48,7 @@ _SEEDS: Final = st.sampled_from(SEEDS)
 
 # Made once: patterns are read by the real reader, which takes its time.
 keys: st.SearchStrategy[TrustedKey] = st.sampled_from(
-    [key(each, providers=pattern, line=line) for line in (1, 9) for pattern in _PATTERNS for each in _SIGNERS]
+    [key(signer, providers=pattern, line=line) for line in (1, 9) for pattern in _PATTERNS for signer in _SIGNERS]
 )
 mirrors: st.SearchStrategy[TrustedMirror] = st.sampled_from(
     [

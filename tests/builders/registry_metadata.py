@@ -159,16 +159,20 @@ class Registry:
 
     def write(self, folder: Path) -> Path:
         """Write the files in canonical form, without a line feed at their ends."""
-        for namespace, name in dict.fromkeys((each.namespace, each.name) for each in self.targets):
+        for namespace, name in dict.fromkeys((made_target.namespace, made_target.name) for made_target in self.targets):
             path = folder / "providers" / namespace[0] / namespace / f"{name}.json"
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(self.file(namespace, name))
         return folder
 
     def file(self, namespace: str, name: str) -> bytes:
-        own = [each for each in self.targets if (each.namespace, each.name) == (namespace, name)]
+        own = [
+            made_target
+            for made_target in self.targets
+            if (made_target.namespace, made_target.name) == (namespace, name)
+        ]
         versions = []
-        for version in dict.fromkeys(each.version for each in own):
+        for version in dict.fromkeys(made_target.version for made_target in own):
             base = f"https://{HOST}/{namespace}/{name}/v{version}/terraform-provider-{name}_{version}_SHA256SUMS"
             versions.append(
                 {
@@ -176,16 +180,16 @@ class Registry:
                     "protocols": ["5.0"],
                     "shasums_url": base,
                     "shasums_signature_url": f"{base}.sig",
-                    "targets": [each.json() for each in own if each.version == version],
+                    "targets": [made_target.json() for made_target in own if made_target.version == version],
                 }
             )
         return json.dumps({"versions": versions}, indent=2, ensure_ascii=False).encode()
 
     def respond(self, host: str, path: str, headers: Mapping[str, str]) -> Response:
         """The packages, by host and path."""
-        for each in self.targets:
-            if host == each.host and path.partition("?")[0] == each.path:
-                return Response(headers=(("Content-Type", "application/zip"), ("ETag", '"1"')), body=each.body)
+        for made_target in self.targets:
+            if host == made_target.host and path.partition("?")[0] == made_target.path:
+                return Response(headers=(("Content-Type", "application/zip"), ("ETag", '"1"')), body=made_target.body)
         return Response(status=404, body=b"not found")
 
 

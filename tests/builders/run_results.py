@@ -61,7 +61,7 @@ def locked(
         address=address,
         version=version,
         constraints=">= 1.0.0",
-        hashes=tuple(LockedHash(hash=each, line=line + 4 + place) for place, each in enumerate(hashes)),
+        hashes=tuple(LockedHash(hash=hash_, line=line + 4 + place) for place, hash_ in enumerate(hashes)),
         line=line,
     )
 

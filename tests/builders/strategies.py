@@ -100,7 +100,7 @@ def packages_of(platform: Platform) -> st.SearchStrategy[PackageFacts]:
         refusals,
     )
     return st.one_of(
-        there, st.sampled_from([package(platform, outcome=each) for each in Outcome if each != "answered"])
+        there, st.sampled_from([package(platform, outcome=outcome) for outcome in Outcome if outcome != "answered"])
     )
 
 

@@ -38,10 +38,10 @@ def table(
 
     def decorate(test: Test) -> Test:
         signature = inspect.signature(test)
-        left = [each for name, each in signature.parameters.items() if name not in columns]
+        left = [parameter for name, parameter in signature.parameters.items() if name not in columns]
         if len(left) + len(columns) != len(signature.parameters):
             raise TypeError(f"{test.__name__} has no parameters for all of {columns}")
-        if shared := _OWN_EACH_TIME & {each.name for each in left}:
+        if shared := _OWN_EACH_TIME & {parameter.name for parameter in left}:
             raise TypeError(f"{test.__name__} would share {sorted(shared)} between its rows")
 
         @functools.wraps(test)

@@ -141,7 +141,7 @@ class ChainWorld:
             )
             plan = AuditPlan(
                 releases=(release,),
-                sources=tuple(made[each] for each in run.methods),
+                sources=tuple(made[method] for method in run.methods),
                 platforms=PlatformChoice(wanted=frozenset({LINUX})),
             )
             (audit,) = await run_audit(plan, ignore)
@@ -184,7 +184,9 @@ class ChainWorld:
         versions = ("1.2.2",) if answer == "older" else run.versions["fs"]
         for version in versions:
             mirrored = _mirrored(self.releases[version])
-            kept = {name: each for name, each in mirrored.packages.items() if answer != "other" or name != str(LINUX)}
+            kept = {
+                name: package for name, package in mirrored.packages.items() if answer != "other" or name != str(LINUX)
+            }
             write_packed(folder, [Mirrored(address=str(ADDRESS), version=version, packages=kept)])
         if answer == "junk":
             for archive in folder.rglob("*.zip"):

@@ -33,7 +33,7 @@ def differences(
         return found
     if review.audit.summary != result.summary:
         found[Aspect.SUMMARY] = str(review.audit.summary)
-    ids = {key_id for each in review.audit.dispositions.values() for key_id in each.signed_by_gpg_key_ids}
+    ids = {key_id for disposition in review.audit.dispositions.values() for key_id in disposition.signed_by_gpg_key_ids}
     if ", ".join(sorted(ids)) != result.key_id:
         found[Aspect.KEYS] = ", ".join(sorted(ids))
     return found
@@ -62,4 +62,4 @@ def verdict_difference(review: ProviderReview, result: Result, names: Mapping[st
 
 
 def _in_words(hashes: Iterable[str], names: Mapping[str, str]) -> str:
-    return ", ".join(sorted(names.get(each, each) for each in hashes))
+    return ", ".join(sorted(names.get(hash_, hash_) for hash_ in hashes))

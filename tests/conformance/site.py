@@ -170,7 +170,7 @@ def lock_file(locked: Mapping[str, Iterable[str]], *, client: Client) -> LockFil
     lines = [f'# This file is maintained automatically by "{client.command} init".', *_EDIT_NOTE]
     for address, hashes in locked.items():
         lines += ["", f'provider "{address}" {{', f'  version = "{VERSION}"']
-        listed = [f'    "{each}",' for each in hashes]
+        listed = [f'    "{hash_}",' for hash_ in hashes]
         lines += ["  hashes = [", *listed, "  ]", "}"] if listed else ["}"]
     return parse("\n".join([*lines, ""]).encode(), path=_PATH)
 
@@ -211,7 +211,7 @@ def hashes(lock_file: LockFile, address: str) -> tuple[str, ...]:
     """The hashes that a lock file holds for a provider, in its order."""
     entry = lock_file.provider(ProviderAddress.parse(address))
     assert entry is not None
-    return tuple(each.hash.text for each in entry.hashes)
+    return tuple(hash_.hash.text for hash_ in entry.hashes)
 
 
 def hash_set(texts: Iterable[str]) -> frozenset[Hash]:

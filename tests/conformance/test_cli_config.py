@@ -60,8 +60,8 @@ def test_a_configuration_gets_a_diagnostic_where_the_client_complains(home: Home
     complaints = TEXTS[case]["complaints"]
     path = home.write("rc", TEXTS[case]["text"])
     home.variables["TF_CLI_CONFIG_FILE"] = str(path)
-    found = [each for each in home.load().diagnostics if each.severity is Severity.ERROR]
-    assert [each.severity.value for each in found] == [each["severity"] for each in complaints]
+    found = [diagnostic for diagnostic in home.load().diagnostics if diagnostic.severity is Severity.ERROR]
+    assert [diagnostic.severity.value for diagnostic in found] == [each["severity"] for each in complaints]
     for ours, theirs in zip(found, complaints, strict=True):
         assert ours.origin.name == str(path)
         assert ours.summary.startswith(OTHER_SUMMARY.get(case, theirs["summary"]))
@@ -104,6 +104,6 @@ def test_patterns_serve_the_same_providers(home: Home, case: str, host: str) -> 
     config = home.load()
     installation = effective_installation(config.checked(), home.surroundings)
     address = ProviderAddress.parse(f"{host}/acme/plain")
-    served = [each for each in installation.methods if serves(each, address)]
+    served = [method for method in installation.methods if serves(method, address)]
     assert bool(served) is recorded[host]
     assert config.diagnostics == ()

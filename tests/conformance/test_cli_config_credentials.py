@@ -156,7 +156,7 @@ def test_a_main_file_that_a_variable_names_and_that_is_missing_is_warned_of(home
     home.write(".tofurc", credentials("tofurc"))
     home.write(".terraform.d/a.tfrc", credentials("a"))
     config = home.load().checked()
-    assert [(each.severity, each.summary) for each in config.diagnostics] == [
+    assert [(diagnostic.severity, diagnostic.summary) for diagnostic in config.diagnostics] == [
         (Severity.WARNING, "Unable to open CLI configuration file")
     ]
     assert token_store(config, home.surroundings)(REGISTRY) is None

@@ -63,6 +63,6 @@ def test_a_key_with_the_same_short_id_and_user_id_is_another_key(twins: tuple[Ti
     report = verify_now(
         verifier, document=DOCUMENT, signature=signer.signature(DOCUMENT), offered=[armor(other), armor(signer)]
     )
-    assert [each.state for each in report.judgements] == [SignatureState.UNKNOWN_ISSUER, SignatureState.GOOD]
-    assert [each.keys[0].fingerprint for each in report.judgements] == [other.fingerprint, signer.fingerprint]
+    assert [judgement.state for judgement in report.judgements] == [SignatureState.UNKNOWN_ISSUER, SignatureState.GOOD]
+    assert [judgement.keys[0].fingerprint for judgement in report.judgements] == [other.fingerprint, signer.fingerprint]
     assert report.judgements[1].signing_fingerprint == signer.fingerprint

@@ -54,7 +54,7 @@ AS_OURS = [
 
 def read(text: str) -> tuple[str, ...]:
     lock_file = parse(text.encode("utf-8", "surrogateescape"), path="f", client=Client.OPENTOFU)
-    return tuple(str(each.version) for each in lock_file.providers)
+    return tuple(str(provider.version) for provider in lock_file.providers)
 
 
 @table(("text", "line", "says", "row"), MORE_THAN_OURS)
@@ -63,7 +63,7 @@ def test_what_only_the_client_reads_is_refused_with_its_line_and_told(
 ) -> None:
     with pytest.raises(LockFileInvalidError) as caught:
         read(text)
-    first = min(caught.value.diagnostics, key=lambda each: each.line)
+    first = min(caught.value.diagnostics, key=lambda diagnostic: diagnostic.line)
     assert first.line == line
     assert says in first.message
     assert f"{row}" in PAGE

@@ -145,8 +145,8 @@ def test_neither_real_https_nor_a_host_block_that_leads_to_this_machine_changes_
 
 
 def test_every_report_of_them_is_what_the_published_schema_describes(audits: Mapping[ClientSettings, Audited]) -> None:
-    for each in audits.values():
-        for review in (each.review, each.every) if THOROUGH else (each.every,):
+    for audit in audits.values():
+        for review in (audit.review, audit.every) if THOROUGH else (audit.every,):
             assert undescribed(json_report(run_of(review))) == ()
 
 

@@ -62,7 +62,7 @@ class Grid:
         configuration = self.folder / f"{name}.tfrc"
         configuration.write_text("" if kind is None else installation(*kind))
         made = self.locked if lock is None else lock
-        required = {str(each.address): str(each.version) for each in made.providers}
+        required = {str(provider.address): str(provider.version) for provider in made.providers}
         variables = {**self.variables, "TF_CLI_CONFIG_FILE": str(configuration), **extra}
         workspace = Workspace.make(self.folder / name, variables, required)
         workspace.lock_file.write_bytes(made.data)
@@ -70,11 +70,11 @@ class Grid:
 
     def said(self, source: str, claim: Callable[[Coverage], bool]) -> set[str]:
         """The entries of whose cell the claim is true, in words."""
-        return {str(each) for each in self.grid.entries if claim(self.cells[each.address, source])}
+        return {str(entry) for entry in self.grid.entries if claim(self.cells[entry.address, source])}
 
     def named(self, found: Iterable[str]) -> set[str]:
         """The entries by their addresses, in words."""
-        names = {each.address: str(each) for each in self.grid.entries}
+        names = {entry.address: str(entry) for entry in self.grid.entries}
         return {names[address] for address in found}
 
 
@@ -91,10 +91,10 @@ def audited(world: Auditing, locked: LockFile, folder: Path) -> Mapping[tuple[st
     review = world.audit(locked, *makers, settings=SETTINGS, platforms=ONLY_LINUX)
     return MappingProxyType(
         {
-            (str(each.address), cell.source): cell
-            for each in review.providers
-            if each.audit is not None
-            for cell in coverage_of(each.entry, each.audit, settings=SETTINGS, platforms=[LINUX])
+            (str(provider.address), cell.source): cell
+            for provider in review.providers
+            if provider.audit is not None
+            for cell in coverage_of(provider.entry, provider.audit, settings=SETTINGS, platforms=[LINUX])
         }
     )
 
@@ -105,7 +105,7 @@ def grid(authority: Authority, key_maker: KeyMaker, tmp_path_factory: pytest.Tem
     made = LockGrid.make(key_maker)
     made.write_packed(folder / "packed")
     made.write_unpacked(folder / "unpacked")
-    locked = lock_file({each.address: each.hashes for each in made.entries}, client=Client.TERRAFORM)
+    locked = lock_file({entry.address: entry.hashes for entry in made.entries}, client=Client.TERRAFORM)
     verifier = RememberingVerifier(SignatureVerifier(find_gpg(os.environ), clock=lambda: datetime.now(UTC)))
     served = of_world(made.world())
     cells = audited(played(served, verifier), locked, folder)
@@ -143,7 +143,7 @@ def test_what_terraform_installs_is_what_is_said_to_be_installed(
 ) -> None:
     assert ran(source).installed == grid.said(source, lambda cell: cell.outcome in INSTALLED)
     others = grid.said(source, lambda cell: cell.outcome is CoverageOutcome.REFUSED)
-    assert others == {str(each) for each in grid.grid.entries} - ran(source).installed
+    assert others == {str(entry) for entry in grid.grid.entries} - ran(source).installed
 
 
 @pytest.mark.parametrize("source", SOURCES)
@@ -155,12 +155,13 @@ def test_what_terraform_refuses_to_start_is_what_is_said_to_be_refused(
 
 
 @pytest.mark.parametrize(
-    "source", [each if each in {"registry", "unpacked"} else pytest.param(each, marks=THOROUGHLY) for each in SOURCES]
+    "source",
+    [source if source in {"registry", "unpacked"} else pytest.param(source, marks=THOROUGHLY) for source in SOURCES],
 )
 def test_an_init_that_may_write_adds_the_h1_after_which_everything_starts(
     grid: Grid, source: str, ran: Callable[[str], Ran]
 ) -> None:
-    entries = {each.address: each.hashes for each in grid.grid.entries if str(each) in ran(source).installed}
+    entries = {entry.address: entry.hashes for entry in grid.grid.entries if str(entry) in ran(source).installed}
     workspace = grid.workspace(f"writing {source}", source, lock_file(entries, client=Client.TERRAFORM))
     workspace.run("init")
     after = parse(workspace.lock_file.read_bytes(), path="after")
@@ -197,7 +198,7 @@ def test_what_is_installed_starts_and_stays_where_its_h1_is_locked(grid: Grid) -
 
 
 def test_the_grid_holds_what_lock_files_hold_and_every_cell_is_decided(grid: Grid) -> None:
-    words = {frozenset(each.words) for each in grid.grid.entries}
+    words = {frozenset(entry.words) for entry in grid.grid.entries}
     for wanted in ((), ("h1",), ("zh",), ("h1", "zh"), ("other platform's h1", "other platform's zh"), ("wrong h1",)):
         assert frozenset(wanted) in words
     assert len(grid.grid.entries) == (32 + 8 + 2 * 7 if THOROUGH else 17 + 8 + 7)

@@ -126,7 +126,7 @@ def locked(workspace: Workspace, address: str) -> tuple[str, ...]:
     """The hashes that terraform locked for a provider."""
     entry = parse(workspace.lock_file.read_bytes(), path="locked").provider(ProviderAddress.parse(address))
     assert entry is not None, address
-    return tuple(each.hash.text for each in entry.hashes)
+    return tuple(hash_.hash.text for hash_ in entry.hashes)
 
 
 def test_terraform_locks_what_the_world_says(

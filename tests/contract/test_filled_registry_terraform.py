@@ -27,7 +27,7 @@ class Generated:
     def __init__(self, registry: Registry, maker: KeyMaker) -> None:
         self.registry = registry
         self.key = maker.make("Acme Releases", created=datetime(2026, 1, 1, tzinfo=UTC), algorithm="rsa3072")
-        lines = "".join(f"{each.digest}  {each.filename}\n" for each in registry.targets)
+        lines = "".join(f"{made_target.digest}  {made_target.filename}\n" for made_target in registry.targets)
         self.sums = lines.encode()
         self.signature = maker.sign(self.key, self.sums, at=datetime(2026, 1, 2, tzinfo=UTC))
         self.versions: list[dict[str, Any]] = []
@@ -80,7 +80,7 @@ def test_a_client_locks_what_was_filled_in(
         environment = run.lockwarden.environment
         required = {f"{REGISTRY}/acme/widget": "1.0.0"}
         workspace = Workspace.make(tmp_path / "work", environment, required, client=client)
-        workspace.run("providers", "lock", *(f"-platform={each}" for each in PLATFORMS))
+        workspace.run("providers", "lock", *(f"-platform={platform}" for platform in PLATFORMS))
         locked = set(workspace.locked_hashes)
         lines = journal_of(run.journal)
         of_folders = lines[folders.download_url]

@@ -26,7 +26,7 @@ def releases(folder: Path, whose: str = "mine") -> KnownReleases:
 
 
 def known(folder: Path, whose: str = "mine") -> dict[Version, frozenset[Hash]]:
-    return {each.version: each.hashes for each in releases(folder, whose).of(ADDRESS)}
+    return {release.version: release.hashes for release in releases(folder, whose).of(ADDRESS)}
 
 
 def file_of(folder: Path) -> Path:
@@ -78,8 +78,8 @@ def test_content_of_another_form_is_absent_under_the_right_seal_too(tmp_path: Pa
 def test_the_newest_releases_stay_and_a_huge_one_is_not_kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(known_releases, "MAX_RELEASES", 2)
     versions = [Version.parse(f"1.{number}.0") for number in range(3)]
-    for each in versions:
-        releases(tmp_path).add(ADDRESS, each, HASHES, now=MONDAY)
+    for version in versions:
+        releases(tmp_path).add(ADDRESS, version, HASHES, now=MONDAY)
     assert set(known(tmp_path)) == set(versions[1:])
     monkeypatch.setattr(known_releases, "MAX_SIZE", 500)
     releases(tmp_path).add(ADDRESS, ONE, {zh(str(number)) for number in range(20)}, now=MONDAY)
@@ -99,7 +99,7 @@ def test_a_release_that_was_made_anew_is_known_as_it_was_before_with_who_had_sig
     for day, hashes in enumerate(({zh("one")}, {zh("one"), h1("one")}, {zh("two")}, {zh("two"), h1("two")})):
         kept.add(ADDRESS, ONE, hashes, now=MONDAY + day, signers=[f"{day}" * 40])
     states = kept.states(ADDRESS, ONE)
-    assert [(each.hashes, each.on.timestamp() - MONDAY, each.signers) for each in states] == [
+    assert [(state.hashes, state.on.timestamp() - MONDAY, state.signers) for state in states] == [
         ({zh("one"), h1("one")}, 1, {"1" * 40}),
         ({zh("two"), h1("two")}, 3, {"3" * 40}),
     ]

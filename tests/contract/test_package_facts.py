@@ -222,9 +222,11 @@ def test_what_one_giver_gave_is_not_known_of_another(tmp_path: Path) -> None:
             async with kind(folder, key=mine, now=lambda: when) as store:
                 first, second = store.of_giver("first"), store.of_giver("second")
                 await receive(store, whole(PACKAGE), declared_size=None)
-                before = [await each.find(zh(PACKAGE)) is not None for each in (store, first, second)]
+                before = [await package_store.find(zh(PACKAGE)) is not None for package_store in (store, first, second)]
                 await receive(second, whole(PACKAGE), declared_size=None)
-                return before + [await each.find(zh(PACKAGE)) is not None for each in (store, first, second)]
+                return before + [
+                    await package_store.find(zh(PACKAGE)) is not None for package_store in (store, first, second)
+                ]
 
         return asyncio.run(look())
 
@@ -247,6 +249,6 @@ def test_a_giver_is_known_by_when_it_was_last_seen_to_give_and_many_are_forgotte
             for number in range(known_facts.MAX_GIVERS):
                 await receive(store.of_giver(f"giver {number}"), whole(PACKAGE), declared_size=None)
             forgotten = await store.of_giver("first").find(zh(PACKAGE))
-            return [None if each is None else each.computed_on for each in (*seen, forgotten)]
+            return [None if package is None else package.computed_on for package in (*seen, forgotten)]
 
     assert asyncio.run(look()) == [datetime.fromtimestamp(MONDAY, UTC), datetime.fromtimestamp(TUESDAY, UTC), None]

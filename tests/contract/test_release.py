@@ -34,20 +34,20 @@ def test_the_source_archive_has_every_file_of_the_commit_at_its_time_and_nothing
     (archive,) = released.glob("*.tar.gz")
     with tarfile.open(archive) as packed:
         members = packed.getmembers()
-    names = [each.name.partition("/")[2] for each in members]
+    names = [member.name.partition("/")[2] for member in members]
     tracked = subprocess.run(
         ["git", "ls-tree", "-r", "--name-only", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True
     ).stdout.splitlines()
-    assert sorted(each for each in names if not MADE_BY_THE_BUILD.fullmatch(each)) == sorted(tracked)
-    assert len({each.mtime for each in members}) == 1
-    assert {(each.uid, each.gid, each.uname, each.gname) for each in members} == {(0, 0, "", "")}
+    assert sorted(name for name in names if not MADE_BY_THE_BUILD.fullmatch(name)) == sorted(tracked)
+    assert len({member.mtime for member in members}) == 1
+    assert {(member.uid, member.gid, member.uname, member.gname) for member in members} == {(0, 0, "", "")}
 
 
 def test_the_wheel_has_the_command_the_man_page_and_one_time(released: Path) -> None:
     (wheel,) = released.glob("*.whl")
     with zipfile.ZipFile(wheel) as packed:
         names = packed.namelist()
-        assert len({each.date_time for each in packed.infolist()}) == 1
+        assert len({info.date_time for info in packed.infolist()}) == 1
     assert "lockwarden/cli/start.py" in names
     assert any(name.endswith("share/man/man1/lockwarden.1") for name in names)
     assert not any(name.startswith("tests/") for name in names)
@@ -85,7 +85,7 @@ def test_a_version_is_one_of_the_changelog_or_of_what_comes_next() -> None:
         assert sections[0] == "Unreleased"
         assert __version__.removesuffix(".dev0") not in sections
     else:
-        assert next(each for each in sections if each != "Unreleased") == __version__
+        assert next(section for section in sections if section != "Unreleased") == __version__
 
 
 def test_the_readme_of_a_package_leads_home() -> None:

@@ -47,7 +47,7 @@ def shown(page: Path) -> Iterator[Shown]:
         lines = [line.removeprefix(block[1]) for line in block["lines"].replace("\\\n", " ").splitlines()]
         prompts = [place for place, line in enumerate(lines) if line.startswith("$ ")]
         for place in prompts or range(len(lines)):
-            rest = lines[place + 1 : min((each for each in prompts if each > place), default=len(lines))]
+            rest = lines[place + 1 : min((prompt for prompt in prompts if prompt > place), default=len(lines))]
             if command := _command(lines[place].removeprefix("$ ")):
                 yield Shown(page.name, command, tuple(rest) if prompts else ())
 
@@ -111,13 +111,13 @@ def configured(folder: Path) -> Path:
 
 
 def _mirror(demo: DemoWorld) -> tuple[str, Site]:
-    mirrored = [each.mirrored for each in demo.stories if each.mirrored and each.address.endswith(LOCKED)]
+    mirrored = [story.mirrored for story in demo.stories if story.mirrored and story.address.endswith(LOCKED)]
     return network_mirror_site("https://mirror.example.com/providers/", mirrored)
 
 
 def _oci_registry(demo: DemoWorld) -> Site:
     """A registry without a list of repositories, which has one provider."""
-    (release,) = (each.release for each in demo.stories if each.address.endswith(LOCKED[0]))
+    (release,) = (story.release for story in demo.stories if story.address.endswith(LOCKED[0]))
     shelf, base = Shelf(), f"/v2/providers/{LOCKED[0]}"
     shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     site = {"/v2/": Response.of_json({})}
@@ -130,7 +130,7 @@ def _oci_registry(demo: DemoWorld) -> Site:
 
 
 def _repository(folder: Path, demo: DemoWorld) -> Path:
-    entries = [each.lock for each in demo.stories if each.address.endswith(LOCKED)]
+    entries = [story.lock for story in demo.stories if story.address.endswith(LOCKED)]
     for place in (".", "infra", "infra/prod", "infra/test"):
         (folder / place / "modules/m").mkdir(parents=True)
         (folder / place / ".terraform.lock.hcl").write_text(lock_text(entries), encoding="utf-8")

@@ -28,7 +28,10 @@ HEADER = """\
 
 def next_release(release: Release, providers: ThreeProviders, maker: KeyMaker, version: str = "1.5.0") -> Release:
     """A later version of a provider, signed by the same key."""
-    packages = {each: provider_package(release.name, version, each, size=30_000, modified=_BUILT) for each in PLATFORMS}
+    packages = {
+        platform: provider_package(release.name, version, platform, size=30_000, modified=_BUILT)
+        for platform in PLATFORMS
+    }
     made = replace(release, version=version, packages=packages)
     return signed(made, maker=maker, key=providers.key, at=datetime.now(UTC))
 
@@ -40,7 +43,9 @@ def world_of(releases: Iterable[Release]) -> World:
 
 def block(release: Release, *platforms: str, constraints: str = "", planted: tuple[str, ...] = ()) -> str:
     """An entry as OpenTofu writes it: the zh of every package, the h1 of some platforms."""
-    hashes = {each.zh for each in release.packages.values()} | {release.packages[each].h1 for each in platforms}
+    hashes = {package.zh for package in release.packages.values()} | {
+        release.packages[platform].h1 for platform in platforms
+    }
     lines = [f'\nprovider "{release.address}" {{']
     if constraints:
         lines += [f'  version     = "{release.version}"', f'  constraints = "{constraints}"']

@@ -31,8 +31,8 @@ def written(folder: Path, releases: tuple[Release, ...], *, known: bool) -> Path
     lines = ['# This file is maintained automatically by "tofu init".', "# Manual edits may be lost in future updates."]
     for release in sorted(releases, key=lambda each: each.address):
         lines += ["", f'provider "{release.address}" {{', f'  version = "{release.version}"']
-        hashes = [release.packages["linux_amd64"].h1, *sorted(each.zh for each in release.packages.values())]
-        lines += ["  hashes = [", *(f'    "{each}",' for each in hashes), "  ]"] if known else []
+        hashes = [release.packages["linux_amd64"].h1, *sorted(package.zh for package in release.packages.values())]
+        lines += ["  hashes = [", *(f'    "{hash_}",' for hash_ in hashes), "  ]"] if known else []
         lines += ["}"]
     folder.mkdir()
     (folder / ".terraform.lock.hcl").write_text("\n".join([*lines, ""]))

@@ -21,7 +21,7 @@ def lock_text(releases: Iterable[Release], *, without: frozenset[str] = frozense
         hashes = sorted(
             {hash_ for package in release.packages.values() for hash_ in (package.h1, package.zh)} - without
         )
-        rows = "".join(f'    "{each}",\n' for each in hashes)
+        rows = "".join(f'    "{hash_}",\n' for hash_ in hashes)
         blocks.append(
             f'provider "{release.address}" {{\n  version = "{release.version}"\n  hashes = [\n{rows}  ]\n}}\n'
         )

@@ -31,7 +31,7 @@ GAUGE = release(f"{HOST}/acme/gauge", "0.3.7", platforms=(AMD, ARM))
 NULL = release(f"{HOST}/acme/null", "3.2.1", platforms=(AMD,))
 NOBODYS = h1("a package that nobody released")
 AUDITS = tuple(
-    audit(made, origin(made, downloaded=[str(each) for each in made.platforms]))
+    audit(made, origin(made, downloaded=[str(platform) for platform in made.platforms]))
     for made in (KILN, KILN_UP, GAUGE, NULL)
 )
 

@@ -72,7 +72,7 @@ class Driver:
     @property
     def _waiting(self) -> bool:
         """Whether a message waits for anybody on the screen."""
-        return any(each.message_queue_size for each in (self.app, *self.screen.walk_children(with_self=True)))
+        return any(node.message_queue_size for node in (self.app, *self.screen.walk_children(with_self=True)))
 
     async def until(self, condition: Callable[[], object]) -> None:
         """Wait for a state, however long it takes a busy machine to reach it; fails when it is never reached."""

@@ -25,7 +25,7 @@ def block(address: str, version: str, hashes: Sequence[Hash], *, constraints: st
     """One provider block as the clients write it."""
     head = f'\nprovider "{address}" {{\n  version     = "{version}"\n'
     middle = f'  constraints = "{constraints}"\n' if constraints else ""
-    listed = "".join(f'    "{each.text}",\n' for each in sorted(hashes))
+    listed = "".join(f'    "{hash_.text}",\n' for hash_ in sorted(hashes))
     return f"{head}{middle}  hashes = [\n{listed}  ]\n}}\n"
 
 
@@ -52,7 +52,7 @@ TIME = release(f"{HOST}/acme/time", "0.12.1")
 
 def signed(made: Release, *, manifest: bool = True) -> list[Hash]:
     """Every hash of the signed list."""
-    return [made.zh(str(each)) for each in made.platforms] + ([made.manifest] if manifest else [])
+    return [made.zh(str(platform)) for platform in made.platforms] + ([made.manifest] if manifest else [])
 
 
 @cache

@@ -100,13 +100,13 @@ class Meanings(ModuleFilesOnDisk):
         return DiffedCall(listed=listed, diff=self.diff)
 
     async def resolved(self, listing: ModuleListing, told: OnAnswered) -> ModuleListing:
-        asked = [each for each in listing.calls if each.call.source in self.meanings]
+        asked = [call for call in listing.calls if call.call.source in self.meanings]
         told(0, len(asked))
         told(1, len(asked))
         if self.held:
             await self.gate.wait()
-        known = {each.key: self.meanings[each.call.source] for each in asked}
-        return replace(listing, calls=tuple(replace(each, resolution=known.get(each.key)) for each in listing.calls))
+        known = {call.key: self.meanings[call.call.source] for call in asked}
+        return replace(listing, calls=tuple(replace(call, resolution=known.get(call.key)) for call in listing.calls))
 
 
 def configuration(root: Path, *, main: str = MAIN, lock: str = LOCK) -> Path:

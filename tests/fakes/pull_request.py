@@ -117,7 +117,7 @@ def held(kept: MemoryKeeper | None = None, *, against: str = BASE) -> Review:
 
 def record(made: Release, *hashes: Hash, until: str = "2026-12-31") -> bytes:
     """The text of a file with one record that accepts these hashes."""
-    listed = ", ".join(f'"{each.text}"' for each in hashes)
+    listed = ", ".join(f'"{hash_.text}"' for hash_ in hashes)
     return f"""\
 approval "{made.address}" {{
   version = "{made.version}"
@@ -134,7 +134,7 @@ approval "{made.address}" {{
 def keyless(made: Audit) -> Audit:
     """The same, but for a registry that offers no key and no signature."""
     source_answers = tuple(
-        replace(each, keys=(), signatures=(), observations=()) if each.outcome is Outcome.ANSWERED else each
-        for each in made.source_answers
+        replace(result, keys=(), signatures=(), observations=()) if result.outcome is Outcome.ANSWERED else result
+        for result in made.source_answers
     )
     return replace(made, source_answers=source_answers)

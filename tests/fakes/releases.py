@@ -117,7 +117,7 @@ def release(address: str, version: str, *, platforms: Sequence[str] = FIVE, sign
     return Release(
         address=ProviderAddress.parse(address),
         version=Version.parse(version),
-        platforms=tuple(Platform.parse(each) for each in platforms),
+        platforms=tuple(Platform.parse(platform) for platform in platforms),
         key=signing or key(),
     )
 

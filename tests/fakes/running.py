@@ -81,25 +81,25 @@ class PreparedAudit:
             self.cleaned_up += 1
 
     async def _group(self, group: AuditGroup, report: Report) -> None:
-        held = [(lock_file.provider(each.address), each) for each in self.audits for lock_file, _ in group.files]
+        held = [(lock_file.provider(audit.address), audit) for audit in self.audits for lock_file, _ in group.files]
         matching = [audit for entry, audit in held if entry is not None and entry.version == audit.version]
-        audits = list({id(each): each for each in matching}.values())
-        self.audited += [(str(each.address), str(each.version)) for each in audits]
-        report(AuditPlanned(releases=tuple((each.address, each.version) for each in audits)))
-        for each in audits:
-            report(LookupStarted(address=each.address, version=each.version, source=DIRECT.id))
+        audits = list({id(audit): audit for audit in matching}.values())
+        self.audited += [(str(audit.address), str(audit.version)) for audit in audits]
+        report(AuditPlanned(releases=tuple((audit.address, audit.version) for audit in audits)))
+        for audit in audits:
+            report(LookupStarted(address=audit.address, version=audit.version, source=DIRECT.id))
         if self.earlier and any(standards.has_base for _, standards in group.files):
             report(EarlierAudited(audits=self.earlier))
         await asyncio.sleep(0)
         if self.failure is not None:
             raise self.failure
-        for number, each in enumerate(audits):
+        for number, audit in enumerate(audits):
             if self.held and number == self.held_after:
                 for event in self.also:
                     report(event)
                 self.waiting.set()
                 await self.gate.wait()
-            report(ProviderAudited(audit=each))
+            report(ProviderAudited(audit=audit))
         report(AuditFinished())
 
 

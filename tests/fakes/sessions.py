@@ -17,8 +17,8 @@ from lockwarden.tui.state.session import Session
 SETTINGS = ClientSettings()
 EMPTY = Session(sources=SOURCES, platforms=AUTO)
 EVENTS: tuple[AuditEvent, ...] = (
-    AuditPlanned(releases=tuple((each.address, each.version) for each in every_verdict().audits)),
-    *(ProviderAudited(audit=each) for each in every_verdict().audits),
+    AuditPlanned(releases=tuple((audit.address, audit.version) for audit in every_verdict().audits)),
+    *(ProviderAudited(audit=audit) for audit in every_verdict().audits),
     AuditFinished(),
 )
 

@@ -81,9 +81,12 @@ def mirror() -> SourceAnswer:
     """What the mirror gives out, with all that lies beside its index."""
     given = oci_mirror(WIDGET, downloaded=[LINUX], listed=[DARWIN])
     signed = [
-        (WIDGET.zh(name), OtherSignature(source=given.source.id, platform=chain(WIDGET, name).platform, signature=each))
+        (
+            WIDGET.zh(name),
+            OtherSignature(source=given.source.id, platform=chain(WIDGET, name).platform, signature=seen_signature),
+        )
         for name in (LINUX, DARWIN)
-        for each in (BY_KEY, BY_STRANGER)
+        for seen_signature in (BY_KEY, BY_STRANGER)
     ]
     return replace(
         given,

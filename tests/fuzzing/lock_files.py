@@ -46,8 +46,8 @@ def _no_hash_is_lost(data: bytes, found: LockFile) -> None:
 def _rendering_keeps_all(found: LockFile) -> None:
     again = parse(canonical(found.providers, client=found.client), path="again")
     promise(
-        {each.address: _content(each) for each in again.providers}
-        == {each.address: _content(each) for each in found.providers},
+        {provider.address: _content(provider) for provider in again.providers}
+        == {provider.address: _content(provider) for provider in found.providers},
         "the canonical form says the same",
     )
     promise(canonical(again.providers, client=found.client) == again.data, "the canonical form is stable")

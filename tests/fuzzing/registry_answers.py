@@ -78,7 +78,7 @@ def _plain_packages(data: bytes) -> dict[str, set[str]] | None:
     found: dict[str, set[str]] = {}
     for platform, entry in packages.items():
         hashes = entry.get("hashes") if isinstance(entry, dict) and set(entry) == {"hashes"} else None
-        if not isinstance(hashes, list) or not all(isinstance(each, str) for each in hashes):
+        if not isinstance(hashes, list) or not all(isinstance(hash_, str) for hash_ in hashes):
             return None
         found[platform] = set(hashes)
     return found

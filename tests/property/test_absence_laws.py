@@ -26,10 +26,10 @@ def test_nothing_that_a_change_adds_to_hide_lock_files_makes_the_exit_code_bette
 ) -> None:
     with tempfile.TemporaryDirectory() as top:
         files: dict[str, str] = {}
-        for each in FOLDERS:
+        for folder in FOLDERS:
             files |= {
-                f"{each}/main.tf": requiring(f"{each}-one", f"{each}-two"),
-                f"{each}/{LOCK}": locked(f"{each}-one", f"{each}-two"),
+                f"{folder}/main.tf": requiring(f"{folder}-one", f"{folder}-two"),
+                f"{folder}/{LOCK}": locked(f"{folder}-one", f"{folder}-two"),
             }
         checkout = Checkout.of(Path(top).resolve() / "checkout", files)
         checkout.write({f"{each}/{LOCK}": locked(f"{each}-one") for each in losing})

@@ -85,12 +85,12 @@ def test_what_is_accepted_has_a_locked_hash_and_was_looked_at(
     if found.outcome is CoverageOutcome.ACCEPTED:
         assert true & hashes
     if found.runtime is CoverageOutcome.ACCEPTED:
-        assert {each for each in true if each.scheme == "h1"} & hashes
+        assert {hash_ for hash_ in true if hash_.scheme == "h1"} & hashes
     if found.outcome in TAKEN:
-        assert any(each.scheme == "h1" for each in true)
+        assert any(hash_.scheme == "h1" for hash_ in true)
         assert found.runtime is not None
     if found.outcome is CoverageOutcome.ACCEPTS_ANYTHING:
-        assert not {each.scheme for each in hashes} & {"h1"}
+        assert not {hash_.scheme for hash_ in hashes} & {"h1"}
     if found.completing_h1 is not None:
         assert found.completing_h1 in true - hashes
 
@@ -129,7 +129,7 @@ def test_only_a_hash_that_brings_a_comparison_turns_anything_into_something(
 ) -> None:
     before, after = cell(said, hashes), cell(said, hashes | {more})
     if before.outcome is CoverageOutcome.ACCEPTS_ANYTHING and after.outcome is not before.outcome:
-        assert more.scheme in {"h1", "zh"} - {each.scheme for each in hashes}
+        assert more.scheme in {"h1", "zh"} - {hash_.scheme for hash_ in hashes}
         # A client compares the package of an OCI mirror by its zh alone.
         matches = more in hashed(said) and (said.source != OCI or more.scheme == "zh")
         assert after.outcome is (CoverageOutcome.ACCEPTED if matches else CoverageOutcome.REFUSED)

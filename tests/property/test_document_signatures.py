@@ -32,7 +32,10 @@ approval "registry.example.test/acme/widget" {
 """
 APPROVALS = read_approvals(TEXT.encode(), path="approvals.hcl")
 OURS = Minisigner()
-KEYS = [(each.fingerprint, "sshsig") for each in every_kind()] + [(OURS.public, "minisign"), (OURS.public, "signify")]
+KEYS = [(signer.fingerprint, "sshsig") for signer in every_kind()] + [
+    (OURS.public, "minisign"),
+    (OURS.public, "signify"),
+]
 POLICY = read_policy(
     "".join(
         f'signing_key "{name}" {{\n  scheme = "{scheme}"\n  providers = ["*/*/*"]\n}}\n'
@@ -42,14 +45,14 @@ POLICY = read_policy(
     folder=Path("/srv"),
 )
 NOW = datetime(2026, 6, 1, tzinfo=UTC)
-SSH = [each.over(TEXT.encode()).encode() for each in every_kind()]
+SSH = [signer.over(TEXT.encode()).encode() for signer in every_kind()]
 OTHERS = [text.encode() for text in (OURS.over(TEXT.encode()), OURS.by_signify(TEXT.encode()))]
 
 
 def counts(signature: bytes) -> bool:
     marked, verdict = judge_signature(APPROVALS, signature, POLICY, NOW)
     assert verdict is not None
-    assert verdict.counts is any(each.signature for each in marked.records)
+    assert verdict.counts is any(record.signature for record in marked.records)
     return verdict.counts
 
 
@@ -101,7 +104,7 @@ WORDS = st.sampled_from(PARTS)
 @given(st.lists(st.one_of(WORDS, st.text(max_size=4)), max_size=20).map("".join))
 def test_any_list_of_allowed_signers_is_read_line_by_line(text: str) -> None:
     found = read_allowed_signers(text.encode("utf-8", "surrogatepass").decode("utf-8", "replace").encode(), path="l")
-    lines = [*(each.line for each in found.signers), *(each.line for each in found.void)]
+    lines = [*(signer.line for signer in found.signers), *(line.line for line in found.void)]
     assert len(set(lines)) == len(lines) <= text.count("\n") + 1
 
 

@@ -110,10 +110,12 @@ def test_a_package_that_cannot_be_had_never_confirms_a_hash_nor_makes_one_new(
             if not (isinstance(seen, ComputedLocally) and seen.platform == platform)
         ),
         packages=tuple(
-            replace(each, outcome=Outcome.NO_ANSWER, zh=None, h1_archive=None, h1_directory=None, promised=frozenset())
-            if each.platform == platform
-            else each
-            for each in answer.packages
+            replace(
+                package, outcome=Outcome.NO_ANSWER, zh=None, h1_archive=None, h1_directory=None, promised=frozenset()
+            )
+            if package.platform == platform
+            else package
+            for package in answer.packages
         ),
     )
     quieter = replace(
@@ -136,7 +138,7 @@ def test_an_unsigned_claim_of_the_origin_confirms_nothing_and_makes_no_zh_new(
     shape = data.draw(st.sampled_from([ListShape.PACKAGES, ListShape.HASHES_BY_ZH, ListShape.HASHES]))
     claim = reported(data.draw(st.sampled_from((None, *PLATFORMS))), shape=shape)
     claiming = replace(audit.origin, observations=(*audit.origin.observations, (hash_, claim)))
-    source_answers = tuple(claiming if each is audit.origin else each for each in audit.source_answers)
+    source_answers = tuple(claiming if result is audit.origin else result for result in audit.source_answers)
     more = replace(audit, source_answers=source_answers)
     assert locked(hash_, more, wanted) is locked(hash_, audit, wanted)
     if hash_.scheme != H1 and unlocked(hash_, more, rule, wanted) is Verdict.NEW:

@@ -34,8 +34,8 @@ TEXTS = st.lists(st.sampled_from(TOKENS) | st.text(max_size=3), min_size=1, max_
 
 
 def explained(result: RunResult) -> str:
-    reviews = [each.review for each in result.files if each.review is not None]
-    return shown(line for each in reviews for entry in each.providers for line in explain(each, entry.address))
+    reviews = [file.review for file in result.files if file.review is not None]
+    return shown(line for review in reviews for entry in review.providers for line in explain(review, entry.address))
 
 
 FORMS = {

@@ -113,7 +113,7 @@ def test_a_written_block_is_read_as_that_block(label: str, elements: list[str]) 
     assert isinstance(first, Literal)
     assert first.value == label
     assert isinstance(several, HclList)
-    assert [each.value for each in several.elements if isinstance(each, Literal)] == elements
+    assert [element.value for element in several.elements if isinstance(element, Literal)] == elements
 
 
 @given(fingerprints)
@@ -183,7 +183,7 @@ def test_a_record_is_read_as_it_was_written(
     )
     data = with_approval(NO_APPROVALS, approval)
     once = read_approvals(data, path=APPROVALS_FILE)
-    assert [replace(each, line=1) for each in once.records] == [approval]
+    assert [replace(record, line=1) for record in once.records] == [approval]
     again = with_approval(once, approval)
     assert again.startswith(data)
     assert len(read_approvals(again, path=APPROVALS_FILE).records) == 2
@@ -195,13 +195,13 @@ def test_no_bytes_make_reading_a_policy_end_otherwise_than_with_a_policy_or_its_
     found = read_or_refused(lambda: read(data), PolicyError)
     if isinstance(found, Policy):
         assert found.data == data
-        assert all(each.providers for each in found.keys)
-        assert all(each.providers for each in found.mirrors)
-        assert all(each.providers for each in found.requirements)
+        assert all(key.providers for key in found.keys)
+        assert all(mirror.providers for mirror in found.mirrors)
+        assert all(requirement.providers for requirement in found.requirements)
     else:
         lines = data.count(b"\n") + 1
         assert found.diagnostics
-        assert all(0 <= each.line <= lines and each.message for each in found.diagnostics)
+        assert all(0 <= diagnostic.line <= lines and diagnostic.message for diagnostic in found.diagnostics)
 
 
 @with_fewer_examples
@@ -211,7 +211,7 @@ def test_no_bytes_make_reading_approvals_end_otherwise_than_with_approvals_or_th
     if isinstance(found, ApprovalsError):
         assert found.diagnostics
     else:
-        assert all(each.hashes for each in found.records)
+        assert all(record.hashes for record in found.records)
 
 
 @with_fewer_examples
@@ -222,10 +222,10 @@ def test_every_proposal_is_a_policy_that_names_only_keys_whose_signature_counts(
     file = lock_file(entry_text(*sorted({*locked, *list(audit.observations)[:2]}), address=str(audit.address)))
     policy = read(proposal([audit], [file], seen=DAY))
     signers = {
-        each.fingerprint
+        observation.fingerprint
         for kept in audit.observations.values()
-        for each in kept
-        if isinstance(each, SignedBy) and each.vouches
+        for observation in kept
+        if isinstance(observation, SignedBy) and observation.vouches
     }
     assert {key.fingerprint for key in policy.keys} <= signers
     assert not policy.mirrors

@@ -210,8 +210,8 @@ def test_rules_for_other_providers_change_nothing(
     rules = policy(*pins, *trusting)
     speaking = replace(
         rules,
-        keys=tuple(each for each in rules.keys if each not in rules.keys_for(other.address)),
-        mirrors=tuple(each for each in rules.mirrors if each not in rules.mirrors_for(other.address)),
+        keys=tuple(trusted_key for trusted_key in rules.keys if trusted_key not in rules.keys_for(other.address)),
+        mirrors=tuple(mirror for mirror in rules.mirrors if mirror not in rules.mirrors_for(other.address)),
     )
     assert apply_policy(speaking, other).audit == other
     assert judge_locked(hash_, read(other, speaking, wanted)) == judge_locked(hash_, read(other, NO_POLICY, wanted))
@@ -219,8 +219,10 @@ def test_rules_for_other_providers_change_nothing(
 
 def _as_a_source_gives_it(audit: Audit) -> bool:
     """Whether no signature is one of a rule already: which rule it is, nobody but a policy says."""
-    observations = (each for answer in audit.source_answers for _, each in answer.observations)
-    return not any(isinstance(each, OtherSignature) and each.signature.rule for each in observations)
+    observations = (observation for answer in audit.source_answers for _, observation in answer.observations)
+    return not any(
+        isinstance(observation, OtherSignature) and observation.signature.rule for observation in observations
+    )
 
 
 @with_fewer_examples
@@ -268,7 +270,7 @@ def test_bulk_decisions_never_touch_an_alarmed_provider_and_never_a_hash_that_is
 ) -> None:
     done = review(audit, rules, hashes_)
     new = {row.hash.text for row in done.providers[0].rows if row.verdict is Verdict.NEW and not row.locked}
-    suggested = {each.hash for each, _ in done.suggested(done.providers)}
+    suggested = {hash_key.hash for hash_key, _ in done.suggested(done.providers)}
     assert suggested == (set() if done.providers[0].alarmed else new)
     if done.providers[0].alarmed:
         assert done.exit_code is ExitCode.FINDINGS
@@ -297,9 +299,9 @@ def test_one_usable_hash_for_another_that_is_not_known_to_be_right_is_always_an_
     audit: Audit, kept: list[Hash], other: list[Hash]
 ) -> None:
     evidence = Evidence(audit, frozenset({LINUX}))
-    came = [each for each in kept if each not in other and not evidence.confirms(each) and each.usable]
-    went = {each.scheme for each in other if each not in kept and each.usable}
-    if any(each.scheme in went for each in came):
+    came = [hash_ for hash_ in kept if hash_ not in other and not evidence.confirms(hash_) and hash_.usable]
+    went = {hash_.scheme for hash_ in other if hash_ not in kept and hash_.usable}
+    if any(hash_.scheme in went for hash_ in came):
         done = review(audit, NO_POLICY, kept, before=other)
         assert done.exit_code is ExitCode.FINDINGS
         assert done.loudest is not None

@@ -52,15 +52,15 @@ def both(audit: Audit) -> tuple[Audit, Audit]:
 def test_a_union_has_only_what_a_side_had_and_is_confirmed(audit: Audit, ours: str, theirs: str, word: str) -> None:
     made = resolved_of(HEADER + between(ours, theirs), *both(audit), choices=choices_from([word]))
     for provider in made.resolution.providers:
-        had: frozenset[Hash] = frozenset().union(*(each.entry.hash_set for each in provider.candidates))
+        had: frozenset[Hash] = frozenset().union(*(candidate.entry.hash_set for candidate in provider.candidates))
         confirmed = {row.hash for row in provider.kept}
         assert all(row.verdict is Verdict.CONFIRMED for row in provider.kept)
         assert confirmed <= had
-        assert provider.version in {each.entry.version for each in provider.candidates}
+        assert provider.version in {candidate.entry.version for candidate in provider.candidates}
         if provider.entry is not None:
             assert provider.entry.hash_set == confirmed
             assert provider.entry.protects
-        assert confirmed | {each.row.hash for each in provider.left_out} == had
+        assert confirmed | {out_hash.row.hash for out_hash in provider.left_out} == had
 
 
 @with_fewer_examples

@@ -187,7 +187,7 @@ def test_unsigned_claims_make_no_verdict_better_beside_a_signed_list(
     before, release = said_of(base(address), LINUX), data.draw(extended(address))
     after = said_of(release, LINUX)
     rule = recorded(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
-    may_lead_elsewhere = bool(release.open) or any(each.unsigned for each in release.documents)
+    may_lead_elsewhere = bool(release.open) or any(document.unsigned for document in release.documents)
     for hash_ in EVERY_HASH:
         was, is_ = judge_locked(hash_, before).verdict, judge_locked(hash_, after).verdict
         if is_ is Verdict.CONFIRMED:

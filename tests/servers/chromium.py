@@ -75,7 +75,7 @@ class Browser:
         self.url = url
         self.events.clear()
         self.call("Page.navigate", url=url)
-        while not any(each["method"] == "Page.loadEventFired" for each in self.events):
+        while not any(event["method"] == "Page.loadEventFired" for event in self.events):
             self.events.append(self._hear())
 
     def value(self, expression: str) -> Any:
@@ -107,7 +107,7 @@ class Browser:
         return [json.dumps(each["params"]) for name in names for each in self._named(name)]
 
     def _named(self, method: str) -> list[dict[str, Any]]:
-        return [each for each in self.events if each["method"] == method]
+        return [event for event in self.events if event["method"] == method]
 
     def _hear(self) -> dict[str, Any]:
         end = time.monotonic() + _PATIENCE

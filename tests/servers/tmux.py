@@ -55,7 +55,7 @@ class Window:
 
     def wait_for(self, *texts: str) -> None:
         """Wait until all texts are on the screen, however they are wrapped."""
-        wanted = [_letters(each) for each in texts]
+        wanted = [_letters(text) for text in texts]
         self._wait(lambda shown: all(each in _letters(shown) for each in wanted), f"{texts} after {self.pressed}")
 
     def wait_for_end(self, text: str) -> None:

@@ -113,11 +113,11 @@ class _Of256(LineFilter):
     """The colours as a terminal of 256 has them."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        return [Segment(each.text, _downgraded(each.style or Style()), each.control) for each in segments]
+        return [Segment(segment.text, _downgraded(segment.style or Style()), segment.control) for segment in segments]
 
 
 def _downgraded(style: Style) -> Style:
-    ink, paper = (each and each.downgrade(ColorSystem.EIGHT_BIT) for each in (style.color, style.bgcolor))
+    ink, paper = (color and color.downgrade(ColorSystem.EIGHT_BIT) for color in (style.color, style.bgcolor))
     return style + Style(color=ink, bgcolor=paper)
 
 
@@ -244,7 +244,7 @@ def test_stripped_protection(snap_compare: Compare, size: tuple[int, int], keys:
         assert review is not None
         provider = review.provider(EDGE.address)
         hashes = (row.hash for row in provider.rows if row.locked and row.hash != PLANTED)
-        app.decide(review.decisions.decide((HashKey.of(EDGE.address, each), Decision.DROP) for each in hashes))
+        app.decide(review.decisions.decide((HashKey.of(EDGE.address, hash_), Decision.DROP) for hash_ in hashes))
         await pressing(app, *keys)(pilot)
 
     assert snap_compare(app, terminal_size=size, run_before=before)

@@ -108,8 +108,8 @@ async def a_mirrors_package_stands_beside_the_origins_and_its_hash_alone_is_writ
     assert after != before
     assert [line for line in after if line != added] == before
     assert after.count(added) == 1
-    entry = next(each for each in read(lock_file).providers if str(each.address) == story.address)
-    assert offered.hash.text in {each.hash.text for each in entry.hashes}
+    entry = next(provider for provider in read(lock_file).providers if str(provider.address) == story.address)
+    assert offered.hash.text in {hash_.hash.text for hash_ in entry.hashes}
 
 
 async def a_planted_hash_is_dropped_with_one_key(d: Driver, lock_file: Path) -> None:
@@ -157,4 +157,4 @@ def test_leaving_in_the_middle_leaves_nothing_behind(
     drive(slow, scenario, settled=False)
     assert lock_file.read_bytes() == before
     assert list(temporary.iterdir()) == []
-    assert sorted(each.name for each in lock_file.parent.iterdir()) == [lock_file.name, "temporary"]
+    assert sorted(path.name for path in lock_file.parent.iterdir()) == [lock_file.name, "temporary"]

@@ -169,7 +169,7 @@ def test_an_address_is_opened_or_chosen_and_copied_where_nothing_opens_it() -> N
         assert "copied instead: https://" in d.prose
         await d.press("enter", "pagedown")
         links = {(style.link or "").partition("/widget")[0] for style in d.styles("https://")}
-        assert any(each.startswith("https://") for each in links)
+        assert any(link.startswith("https://") for link in links)
         for style in d.styles("https://"):
             assert not style.link or f"\x1b]8;id={style.link_id};{style.link}\x1b" in style.render("x")
 

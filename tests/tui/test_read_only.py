@@ -84,11 +84,11 @@ def test_a_lock_file_is_not_saved_and_no_program_is_begun_with_another_base_eith
 
     setup = read_only(replace(made, held_to=begin))
     assert setup.held_to is not None
-    for each in (setup, setup.held_to("origin/main", ())):
-        assert each.programs is None
-        assert each.title_note
+    for review_setup in (setup, setup.held_to("origin/main", ())):
+        assert review_setup.programs is None
+        assert review_setup.title_note
         with pytest.raises(ReadOnlyError):
-            each.save(Path("any"), b"", expected=b"")
+            review_setup.save(Path("any"), b"", expected=b"")
 
 
 def test_what_is_decided_stays_a_decision_and_writing_says_why_not() -> None:

@@ -189,7 +189,7 @@ def test_hashes_that_another_file_locks_for_another_version_are_told_with_a_base
         for chosen, told in (("", tie), ("HEAD", f"belongs to {GAUGE.version}, as locked in the history of HEAD")):
             assert d.review.standards.has_base is bool(chosen)
             provider = d.review.provider(GAUGE.address)
-            assert "hashes-of-another-version" in {each.code for each in provider.problems}
+            assert "hashes-of-another-version" in {problem.code for problem in provider.problems}
             assert told in {str(row.reasons[0]) for row in provider.rows}
             await d.press("b", "tab")
             await d.fill("HEAD")

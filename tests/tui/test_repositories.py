@@ -69,7 +69,7 @@ def test_the_repositories_of_locked_providers_come_first_and_are_counted() -> No
         await d.settle()
         assert "lists 6 repositories that fit; locked providers among them: 2 of 6" in d.text
         names = [line.strip("│ ") for line in d.lines if "providers/acme" in line]
-        assert names == [relay.path, null.path, *(each.path for each in (*REPOSITORIES, elsewhere))]
+        assert names == [relay.path, null.path, *(repository.path for repository in (*REPOSITORIES, elsewhere))]
 
     listed = (*REPOSITORIES, relay, elsewhere, null)
     drive(app(Registries({MIRROR: listed})), scenario, size=(120, 40))
@@ -174,8 +174,8 @@ def test_each_registry_is_told_with_what_its_answer_means_and_whether_it_is_aske
         await d.press("s")
         await d.settle()
         assert "✓ full.example.test lists 3 repositories that fit" in d.text
-        for each in REPOSITORIES:
-            assert f" {each.path} " in d.text
+        for repository in REPOSITORIES:
+            assert f" {repository.path} " in d.text
         await d.press("j")
         await d.settle()
         assert "empty.example.test lists no repository that fits the template" in d.text

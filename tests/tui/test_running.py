@@ -151,11 +151,11 @@ def test_results_of_an_audit_that_was_given_up_come_too_late() -> None:
         audit.waiting.clear()
         d.app.audits.start()
         await at_the_gate(d, audit)
-        assert all(each.waiting for each in d.review.providers)
+        assert all(provider.waiting for provider in d.review.providers)
         assert d.app.session.progress.running
         audit.gate.set()
         await d.settle()
-        assert not any(each.waiting for each in d.review.providers)
+        assert not any(provider.waiting for provider in d.review.providers)
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 

@@ -96,7 +96,14 @@ class ResolvingControl:
         """Take another version of one provider."""
 
         async def take() -> None:
-            now = next((each for each in self._state.providers if each.address == provider.address), None)
+            now = next(
+                (
+                    resolved_provider
+                    for resolved_provider in self._state.providers
+                    if resolved_provider.address == provider.address
+                ),
+                None,
+            )
             if now is not None:
                 await self._choose(steps.next_version(self._state, now))
 
@@ -173,8 +180,10 @@ def _notes(made: ResolvedFile) -> list[str]:
     """What stands above the difference."""
     found = made.resolution
     notes = [f"{counted(len(found.providers), 'provider')} of several sides become one each"]
-    left = [each.row for provider in found.providers for each in provider.left_out if not each.other_version]
+    left = [
+        out_hash.row for provider in found.providers for out_hash in provider.left_out if not out_hash.other_version
+    ]
     if left:
         notes.append(f"left out, since nobody vouches for it or it was not checked: {verdict_words(left)}")
-    notes += [f"{each.address}: " + note for each in found.providers for note in each.notes]
+    notes += [f"{provider.address}: " + note for provider in found.providers for note in provider.notes]
     return notes

@@ -24,7 +24,7 @@ def look_of(provider: ResolvedProvider) -> Look:
     """Whether it can be written, and whether something is open or speaks against what a side has."""
     if provider.entry is None or provider.refused:
         return TONES[Tone.AGAINST]
-    if any(each.row.verdict.is_finding and not each.other_version for each in provider.left_out):
+    if any(out_hash.row.verdict.is_finding and not out_hash.other_version for out_hash in provider.left_out):
         return TONES[Tone.AGAINST]
     return TONES[Tone.OPEN] if provider.open else TONES[Tone.FOR]
 
@@ -39,7 +39,7 @@ def provider_rows(provider: ResolvedProvider, width: int) -> Content:
         told = "no hash can be accepted" if provider.refused else "nothing of it is confirmed"
     else:
         told = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
-    left = sum(not each.other_version for each in provider.left_out)
+    left = sum(not out_hash.other_version for out_hash in provider.left_out)
     more = f", {left} left out" if left else ""
     below = Content.styled(shorten(f"{told}{more}", max(_LEFT, width - 2)), QUIET)
     return spaced(glyph(look) + Content(" ") + name, version) + Content("\n  ") + below
@@ -51,10 +51,12 @@ def summary_rows(state: ResolvingState, width: int) -> Content:
     if conflict is None:
         return Content("")
     rows = [*hanging(Content(""), plain(f"{state.path}: {conflict_words(conflict)}", "bold"), width)]
-    sides = ", ".join(f"{each.name} ({each.label})" if each.label else each.name for each in conflict.sides)
+    sides = ", ".join(f"{side.name} ({side.label})" if side.label else side.name for side in conflict.sides)
     rows += hanging(Content(""), plain(shorten(sides, max(_LEFT, 2 * width)), QUIET), width)
     if made is not None and made.resolution.unresolved:
-        names = ", ".join(f"{each.address.namespace}/{each.address.type}" for each in made.resolution.unresolved)
+        names = ", ".join(
+            f"{provider.address.namespace}/{provider.address.type}" for provider in made.resolution.unresolved
+        )
         rows += sentence(TONES[Tone.AGAINST], f"cannot be written: nothing is confirmed of {names}", width)
     elif made is not None:
         writes = with_keys("⟨write resolved⟩ writes it after a look")
@@ -67,11 +69,11 @@ def summary_rows(state: ResolvingState, width: int) -> Content:
 def provider_detail(provider: ResolvedProvider, width: int) -> Iterator[Content]:
     """Everything about a provider: each side, what is taken, what is left out of it and why."""
     yield from labelled("Provider", str(provider.address), width)
-    for each in provider.candidates:
-        entry = each.entry
+    for candidate in provider.candidates:
+        entry = candidate.entry
         constraints = f" ({entry.constraints})" if entry.constraints else ""
-        yield from labelled(each.side, f"{entry.version}{constraints}, line {entry.line}", width)
-        told = verdict_words(row for row in each.review.rows if row.locked) or "no hash at all"
+        yield from labelled(candidate.side, f"{entry.version}{constraints}, line {entry.line}", width)
+        told = verdict_words(row for row in candidate.review.rows if row.locked) or "no hash at all"
         yield from labelled("", plain(told, QUIET), width)
     taken = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
     yield from labelled("Taken", plain(f"{provider.version}, {provider.why}", taken.style), width)
@@ -79,7 +81,7 @@ def provider_detail(provider: ResolvedProvider, width: int) -> Iterator[Content]
         yield from labelled("", plain(with_keys("⟨take⟩ takes another version"), QUIET), width)
     for note in provider.notes:
         yield from sentence(TONES[Tone.NOTE], note, width)
-    alarming = [each for each in provider.left_out if not each.other_version]
+    alarming = [out_hash for out_hash in provider.left_out if not out_hash.other_version]
     if alarming:
         yield from heading("Left out", width)
     for left in alarming:

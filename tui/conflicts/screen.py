@@ -54,7 +54,9 @@ class ResolvedList(LineList[int]):
 
     def content_of(self, key: int, width: int) -> Content:
         """The lines of a provider."""
-        rows = [each.truncate(width, ellipsis=True) for each in provider_rows(self._providers[key], width).split("\n")]
+        rows = [
+            content.truncate(width, ellipsis=True) for content in provider_rows(self._providers[key], width).split("\n")
+        ]
         return Content("\n").join(rows)
 
     def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - its text stands beside it

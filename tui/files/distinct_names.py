@@ -22,14 +22,14 @@ def distinct_names(names: Sequence[str], width: int) -> list[str]:
         if each not in told:
             told[each] = _unlike(cut[each], taken, width)
             taken.add(told[each])
-    return [told[whole[each]] for each in names]
+    return [told[whole[name]] for name in names]
 
 
 def _cut(names: Sequence[str], width: int) -> dict[str, str]:
     """Each name cut in its middle; those that look alike then without what they begin with, as often as it takes."""
     alike: defaultdict[str, list[str]] = defaultdict(list)
-    for each in names:
-        alike[shorten_middle(each, width)].append(each)
+    for name in names:
+        alike[shorten_middle(name, width)].append(name)
     found: dict[str, str] = {}
     for text, those in alike.items():
         if len(those) == 1:

@@ -75,7 +75,7 @@ class FileList(LineList[Path]):
         if room not in self._names:
             paths = tuple(self._files.sessions)
             self._names = {
-                room: dict(zip(paths, distinct_names([shown_path(each) for each in paths], room), strict=True))
+                room: dict(zip(paths, distinct_names([shown_path(path) for path in paths], room), strict=True))
             }
         return self._names[room][key]
 

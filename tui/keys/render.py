@@ -142,7 +142,9 @@ def _now(use: KeyUse) -> str:
     if use.key.state is KeyState.VALID:
         return "yes"
     states = {KeyState.REVOKED: SignatureState.REVOKED, KeyState.EXPIRED: SignatureState.EXPIRED_KEY}
-    why = next((each.detail for each in use.signings if each.state is states[use.key.state] and each.detail), "")
+    why = next(
+        (signing.detail for signing in use.signings if signing.state is states[use.key.state] and signing.detail), ""
+    )
     return f"no, {use.key.state.label}{f': {why}' if why else ''}"
 
 
@@ -154,7 +156,7 @@ def _trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
         if trust:
             told[f"trusted for {name} by {trust}"] = _TRUSTED
         elif trust is False:
-            rules = ", ".join(dict.fromkeys(str(each.rule) for each in policy.keys_for(signing.address)))
+            rules = ", ".join(dict.fromkeys(str(key.rule) for key in policy.keys_for(signing.address)))
             if signing.made_here:
                 told[f"signs for {name}, for which {rules} names another key"] = _ALARM
             else:

@@ -217,13 +217,13 @@ def _items(review: Review | None) -> dict[str, _Item]:
     """Every line of the list by a name of its own: what is alarming first, then the keys by their owners."""
     if review is None:
         return {}
-    audits = [each.audit for each in review.providers if each.audit is not None]
+    audits = [provider.audit for provider in review.providers if provider.audit is not None]
     policy = review.standards.policy
     uses = sorted(
         key_uses(audits),
         key=lambda use: (
             not is_distrusted(policy, use),
-            not any(each.made_here for each in use.signings),
+            not any(signing.made_here for signing in use.signings),
             use.key.user_ids[:1],
             use.key.fingerprint,
         ),
@@ -239,7 +239,7 @@ def _items(review: Review | None) -> dict[str, _Item]:
         for answer in audit.source_answers
         if answer.source.is_origin and not answer.keys
     ]
-    found: dict[str, _Item] = {f"stranger-{place}": each for place, each in enumerate(unknown_issuers(audits))}
+    found: dict[str, _Item] = {f"stranger-{place}": issuer for place, issuer in enumerate(unknown_issuers(audits))}
     found |= {f"key-{use.key.fingerprint}": use for use in uses}
     others = sorted(
         signings_in_run([review]),
@@ -254,13 +254,15 @@ def _line_for(address: ProviderAddress | None, review: Review | None, items: Map
     if address is None or review is None:
         return ""
     names = [
-        f"{provider_name(each.address)} {each.entry.version}" for each in review.providers if each.address == address
+        f"{provider_name(provider.address)} {provider.entry.version}"
+        for provider in review.providers
+        if provider.address == address
     ]
     ranks: dict[str, int] = {}
     for line, item in items.items():
         match item:
             case KeyUse():
-                own = [each.made_here for each in item.signings if each.address == address]
+                own = [signing.made_here for signing in item.signings if signing.address == address]
                 rank = (1 if any(own) else 3) if own else 0
             case UnknownIssuer():
                 rank = 2 if item.address == address else 0

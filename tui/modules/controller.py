@@ -200,28 +200,28 @@ class ModulesControl:
         except LockwardenError as error:
             self._refuse("Nothing was written", error)
             return
-        left = tuple(f"{each.call.path}:{each.call.line} stays: " + why for each, why in made.left_out)
+        left = tuple(f"{call.call.path}:{call.call.line} stays: " + why for call, why in made.left_out)
         if not made.files:
             self._refuse("Nothing was written", LockwardenError(left[0] if left else "nothing is left to pin"))
             return
-        count = sum(len(each.calls) for each in made.files)
+        count = sum(len(file.calls) for file in made.files)
         notes = (
             f"{counted(count, 'source')} in {counted(len(made.files), 'file')} cannot mean anything else from then on",
             "Install them anew and accept them: for the client and the module lock they are other sources",
             *left,
         )
         shown = FileDiffScreen(
-            difference_of_files((each.path, each.shown_before, each.shown_after) for each in made.files),
+            difference_of_files((file.path, file.shown_before, file.shown_after) for file in made.files),
             title="The configuration",
             notes=notes,
         )
         if await self._host.push_screen_wait(shown):
-            await self._write([(partial(self._files.save_pins, each), each.path) for each in made.files], calls)
+            await self._write([(partial(self._files.save_pins, file), file.path) for file in made.files], calls)
 
     async def _write(self, files: Iterable[tuple[Callable[[], None], str]], calls: tuple[ListedCall, ...]) -> None:
         """Write each file on its own, unless the calls stand otherwise by now than they were looked at."""
-        now = {id(each) for each in self._state.entries}
-        if any(id(each) not in now for each in calls):
+        now = {id(entry) for entry in self._state.entries}
+        if any(id(call) not in now for call in calls):
             self._app.say(CHANGED_MEANWHILE)
             return
         written: list[str] = []
@@ -243,7 +243,7 @@ class ModulesControl:
 
 
 def _notes(made: Acceptance, calls: tuple[ListedCall, ...], state: ModulesState) -> tuple[str, ...]:
-    held = [each.held_against.entry for each in calls if each.held_against is not None]
+    held = [call.held_against.entry for call in calls if call.held_against is not None]
     moved = [
         f"{listed.key} meant {entry.revision} when it was accepted, and means {listed.resolution.revision} today"
         for listed in calls
@@ -253,11 +253,11 @@ def _notes(made: Acceptance, calls: tuple[ListedCall, ...], state: ModulesState)
         and entry.revision not in {"", listed.resolution.revision}
     ]
     changed = [
-        f"of {each.key}, {'; '.join(each.held_against.differences)}"
-        for each in calls
-        if each.held_against is not None and each.held_against.differences
+        f"of {call.key}, {'; '.join(call.held_against.differences)}"
+        for call in calls
+        if call.held_against is not None and call.held_against.differences
     ]
-    replaced = sum(each is not None for each in held)
+    replaced = sum(module is not None for module in held)
     first = f"{counted(len(made.entries), 'source')} accepted as {'it is' if len(made.entries) == 1 else 'they are'}"
     base = (f"The module lock of {state.base} counts until it has this, too",) if state.base else ()
     return (

@@ -40,7 +40,11 @@ def package_difference(diff: PackageDiff) -> tuple[DiffLine, ...]:
 
 
 def _of_file(file: FileDiff) -> Iterator[DiffLine]:
-    sizes = [str(each.size) for each in (file.before, file.after) if each is not None and each.size is not None]
+    sizes = [
+        str(package_file.size)
+        for package_file in (file.before, file.after)
+        if package_file is not None and package_file.size is not None
+    ]
     told = f", {' → '.join(sizes)} bytes" if sizes else ""
     yield DiffLine(Sign.FILE, f"{file.change.label}: {file.path}{told}")
     for line in file.lines:
@@ -127,14 +131,14 @@ def summary_line(state: ModulesState, width: int) -> Content:
     listing = state.listing
     if listing is None:
         return Content("")
-    counts = Counter(each.classified.pinning for each in listing.calls)
+    counts = Counter(call.classified.pinning for call in listing.calls)
     parts = [Content.styled(counted(len(listing.calls), "module call"), "bold")]
     if state.asking is not None:
         done, total = state.asking
         parts.append(Content.assemble(glyph(WAITING), f" asked {done} of {total}"))
     if state.fetching:
         parts.append(Content.assemble(glyph(WAITING), " fetching packages"))
-    if bad := sum(any(one.severity is Severity.ERROR for one in findings_of(each)) for each in listing.calls):
+    if bad := sum(any(one.severity is Severity.ERROR for one in findings_of(call)) for call in listing.calls):
         parts.append(Content.styled(f"✗ {counted(bad, 'finding')}", TONES[Tone.AGAINST].style))
     if listing.problems:
         parts.append(Content.styled(f"✗ {len(listing.problems)} not read", TONES[Tone.AGAINST].style))

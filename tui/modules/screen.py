@@ -63,7 +63,7 @@ class ModuleList(LineList[int]):
         """The lines of an entry."""
         entry, before = self._entries[key], self._drawn.get(key)
         if before is None or before[0] is not entry or before[1] != width:
-            rows = [each.truncate(width, ellipsis=True) for each in entry_rows(entry, width).split("\n")]
+            rows = [content.truncate(width, ellipsis=True) for content in entry_rows(entry, width).split("\n")]
             self._drawn[key] = before = (entry, width, Content("\n").join(rows))
         return before[2]
 

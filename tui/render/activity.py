@@ -16,7 +16,7 @@ def pulse_line(pulse: Pulse, width: int) -> Content:
     if pulse.elapsed < PATIENCE:
         return Content("")
     parts = [(f"? {silent_words(each)}", Hue.OPEN) for each in pulse.silent]
-    parts += [(f"? {retry_words(each)}", Hue.OPEN) for each in pulse.retries]
+    parts += [(f"? {retry_words(retry)}", Hue.OPEN) for retry in pulse.retries]
     if pulse.received:
         parts.append((arriving_words(pulse), Hue.PLAIN))
     shown = [plain(duration(pulse.elapsed), STYLES[Hue.QUIET])]

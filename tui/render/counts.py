@@ -63,8 +63,8 @@ ON_ONE_LINE: Final = 3
 
 def counts_of(review: Review) -> Form:
     """Everything that is counted, in the order in which it is told; nothing that there is none of."""
-    verdicts, approved = review.counts, sum(each.approved for each in review.providers if not each.waiting)
-    waiting, removed = sum(each.waiting for each in review.providers), len(review.removed)
+    verdicts, approved = review.counts, sum(provider.approved for provider in review.providers if not provider.waiting)
+    waiting, removed = sum(provider.waiting for provider in review.providers), len(review.removed)
     unexplained = verdicts.get(Verdict.UNEXPLAINED, 0) - approved
     found = (
         *_errors(review, loud=True),
@@ -86,7 +86,7 @@ def counts_of(review: Review) -> Form:
         _verdict(CountKind.ASIDE, Verdict.OFFERED, verdicts.get(Verdict.OFFERED, 0)),
         Count(kind=CountKind.WAITING, number=waiting, word="waiting", look=WAITING, filter="is:waiting"),
     )
-    return tuple(each for each in found if each.number)
+    return tuple(count for count in found if count.number)
 
 
 def _plural(noun: str, number: int) -> str:
@@ -124,12 +124,14 @@ def _problem(kind: CountKind, code: ProblemCode, number: int, look: Look, *, que
 
 
 def _providers_by_code(review: Review, severity: Severity) -> Counter[ProblemCode]:
-    by_weight = sorted((each for each in review.providers if each.problems), key=lambda each: each.weight)
-    return Counter(code for each in by_weight for code in _by_code(each.problems, severity))
+    by_weight = sorted(
+        (provider for provider in review.providers if provider.problems), key=lambda provider: provider.weight
+    )
+    return Counter(code for provider in by_weight for code in _by_code(provider.problems, severity))
 
 
 def _by_code(problems: Iterable[Problem], severity: Severity) -> Counter[ProblemCode]:
-    return Counter(each.code for each in problems if each.severity is severity)
+    return Counter(problem.code for problem in problems if problem.severity is severity)
 
 
 def forms(counts: Form) -> tuple[Form, ...]:
@@ -152,7 +154,7 @@ def forms(counts: Form) -> tuple[Form, ...]:
         gravest,
         few,
         _without(few, CountKind.ERROR, CountKind.OPEN),
-        few[: 1 + any(each.kind is CountKind.UNWRITTEN for each in few)] or plainer[:1],
+        few[: 1 + any(count.kind is CountKind.UNWRITTEN for count in few)] or plainer[:1],
     )
 
 
@@ -163,26 +165,26 @@ def unwritten_count(number: int) -> Form:
 
 
 def _without(counts: Form, *kinds: CountKind) -> Form:
-    return tuple(each for each in counts if each.kind not in kinds)
+    return tuple(count for count in counts if count.kind not in kinds)
 
 
 def _firsts(counts: Form, *kinds: CountKind) -> Form:
     """Of these kinds only the first count each."""
     seen: set[CountKind] = set()
     kept = []
-    for each in counts:
-        if each.kind not in kinds or each.kind not in seen:
-            kept.append(each)
-        seen.add(each.kind)
+    for count in counts:
+        if count.kind not in kinds or count.kind not in seen:
+            kept.append(count)
+        seen.add(count.kind)
     return tuple(kept)
 
 
 def _merged(counts: Form) -> Form:
     """Findings of several verdicts as one count, in the place of the first."""
-    findings = [each for each in counts if each.kind is CountKind.FINDING]
+    findings = [count for count in counts if count.kind is CountKind.FINDING]
     if len(findings) < 2:
         return counts
-    number = sum(each.number for each in findings)
+    number = sum(finding.number for finding in findings)
     together = Count(
         kind=CountKind.FINDING,
         number=number,
@@ -191,5 +193,5 @@ def _merged(counts: Form) -> Form:
         filter="verdict:finding",
     )
     first = counts.index(findings[0])
-    rest = [each for each in counts if each.kind is not CountKind.FINDING]
+    rest = [count for count in counts if count.kind is not CountKind.FINDING]
     return (*rest[:first], together, *rest[first:])

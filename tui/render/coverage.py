@@ -45,9 +45,12 @@ def overview(matrices: Iterable[CoverageMatrix | None], width: int) -> Iterator[
     worst = Counter(None if matrix is None else matrix.worst for matrix in matrices)
     head = Content(f"{counted(worst.total(), 'provider')}:")
     parts = [
-        Content.styled(f"{STANDINGS[each].glyph} {worst[each]} {_SAID[each]}", STANDINGS[each].style)
-        for each in Installability
-        if worst[each]
+        Content.styled(
+            f"{STANDINGS[installability].glyph} {worst[installability]} {_SAID[installability]}",
+            STANDINGS[installability].style,
+        )
+        for installability in Installability
+        if worst[installability]
     ]
     if worst[None]:
         parts.append(Content.styled(f"… {worst[None]} not audited yet", QUIET))
@@ -66,17 +69,20 @@ def _table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
     room = min(40, (width - _PLATFORM) // max(1, len(matrix.sources)))
     if room < _NARROWEST:
         for row in matrix.rows:
-            for each in row:
+            for coverage in row:
                 yield from sentence(
-                    STANDINGS[each.standing], f"{each.platform} from {each.source}: {each.label}", width
+                    STANDINGS[coverage.standing], f"{coverage.platform} from {coverage.source}: {coverage.label}", width
                 )
         return
     if matrix.rows:
-        yield Content(" " * _PLATFORM) + _cells([(each.id, QUIET) for each in matrix.sources], room)
+        yield Content(" " * _PLATFORM) + _cells([(source.id, QUIET) for source in matrix.sources], room)
     for row in matrix.rows:
         platform = shorten(str(row[0].platform), _PLATFORM - 2)
         head = Content(platform).pad_right(_PLATFORM - cells(platform))
-        marks = [(f"{STANDINGS[each.standing].glyph} {each.label}", STANDINGS[each.standing].style) for each in row]
+        marks = [
+            (f"{STANDINGS[coverage.standing].glyph} {coverage.label}", STANDINGS[coverage.standing].style)
+            for coverage in row
+        ]
         yield head + _cells(marks, room)
 
 
@@ -93,9 +99,9 @@ def _reasons(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
     """Why each cell is as it is, cells with the same reason together, with what to do."""
     groups: dict[tuple[Installability, str], list[Coverage]] = {}
     for row in matrix.rows:
-        for each in row:
-            if each.standing not in {Installability.WORKS, Installability.UNUSED}:
-                groups.setdefault((each.standing, each.reason), []).append(each)
+        for coverage in row:
+            if coverage.standing not in {Installability.WORKS, Installability.UNUSED}:
+                groups.setdefault((coverage.standing, coverage.reason), []).append(coverage)
     order = list(Installability)
     for (standing, reason), alike in sorted(groups.items(), key=lambda each: order.index(each[0][0])):
         yield from sentence(STANDINGS[standing], f"{_places(alike)}: {reason}", width)
@@ -105,8 +111,8 @@ def _reasons(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
 def _places(alike: list[Coverage]) -> str:
     """Platforms by their sources, not too many of them; sources with the same platforms stand together."""
     by_source: dict[str, list[str]] = {}
-    for each in alike:
-        by_source.setdefault(each.source, []).append(str(each.platform))
+    for coverage in alike:
+        by_source.setdefault(coverage.source, []).append(str(coverage.platform))
     sources: dict[tuple[str, ...], list[str]] = {}
     for source, platforms in by_source.items():
         sources.setdefault(tuple(platforms), []).append(source)
@@ -120,11 +126,11 @@ def _places(alike: list[Coverage]) -> str:
 def _remedies(alike: list[Coverage], width: int) -> Iterator[Content]:
     """What to do, once where it is the same but for the platform."""
     by_shape: dict[Hashable, list[Coverage]] = {}
-    for each in alike:
-        if each.remedy:
-            by_shape.setdefault(_identify_action(each.remedy), []).append(each)
+    for coverage in alike:
+        if coverage.remedy:
+            by_shape.setdefault(_identify_action(coverage.remedy), []).append(coverage)
     for group in by_shape.values():
-        others = len({each.remedy for each in group}) > 1
+        others = len({coverage.remedy for coverage in group}) > 1
         likewise = "; likewise for the other platforms" if others else ""
         yield from advice(group[0].remedy + likewise, width)
 

@@ -31,5 +31,5 @@ def step_in_words(before: Decisions, after: Decisions, review: Review) -> str:
 
 def _owner(key: HashKey, review: Review) -> str:
     """The provider's name, also where the lock file no longer has it."""
-    addresses = (each.address for each in review.providers if str(each.address) == key.address)
-    return next((provider_name(each) for each in addresses), key.address)
+    addresses = (provider.address for provider in review.providers if str(provider.address) == key.address)
+    return next((provider_name(address) for address in addresses), key.address)

@@ -108,4 +108,6 @@ def next_objection(files: Files, step: int) -> Path | None:
     order = [paths[(at + step * ahead) % len(paths)] for ahead in range(1, len(paths) + 1)]
     sessions = ((path, files.sessions[path]) for path in order)
     running = files.progress.running
-    return next((path for path, each in sessions if each.changed or status_of(each, running=running).objects), None)
+    return next(
+        (path for path, session in sessions if session.changed or status_of(session, running=running).objects), None
+    )

@@ -64,7 +64,9 @@ def columns_for(width: int, longest: int, summary: FilesSummary, most_counts: in
     drift = drift if summary.drifting else 0
     answer = ANSWER_WIDTH
     if most_counts is not None:
-        answer = max((len(each.label) for each in summary.numbers if each is not Answer.UNREADABLE), default=answer)
+        answer = max(
+            (len(number.label) for number in summary.numbers if number is not Answer.UNREADABLE), default=answer
+        )
     taken = 2 + sum(each + _GAP for each in (answer, changed, unwritten, drift) if each)
     if most_counts is not None:
         counts = most_counts if longest + taken + most_counts + _GAP <= width else min(counts, most_counts)
@@ -195,8 +197,8 @@ def render_file(files: Files, width: int) -> Content:
     status = status_of(session, running=files.progress.running)
     answer = Content.styled(status.label, f"bold {ANSWERS[status].style}".strip())
     told = [
-        _clickable(each.text, each.look.style, {FILTERS: each.filter} if each.filter else {}, chosen=False)
-        for each in counts_of(session.review)
+        _clickable(count.text, count.look.style, {FILTERS: count.filter} if count.filter else {}, chosen=False)
+        for count in counts_of(session.review)
     ]
     rows = [*hanging(Content(""), path, width), *_wrapped([answer, *told], width)]
     if session.stale:
@@ -256,6 +258,6 @@ def _named(texts: Iterable[str]) -> str:
 
 
 def _hashes(hashes: Iterable[Hash]) -> str:
-    texts = sorted(each.text for each in hashes)
+    texts = sorted(hash_.text for hash_ in hashes)
     more = f" and {len(texts) - _FEW} more" if len(texts) > _FEW else ""
-    return ", ".join(f"{each[:15]}…" if cells(each) > 16 else each for each in texts[:_FEW]) + more
+    return ", ".join(f"{text[:15]}…" if cells(text) > 16 else text for text in texts[:_FEW]) + more

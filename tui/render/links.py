@@ -41,9 +41,9 @@ def _all(provider: ProviderReview, row: HashRow | None) -> Iterator[tuple[str, s
             yield observation.document.name, observation.document.url
     for answer in () if provider.audit is None else provider.audit.source_answers:
         if row is not None and row.verdict is Verdict.DISOWNED:  # by the lists that it is not in
-            yield from ((each.name, each.url) for listed in answer.lists for each in listed.documents)
+            yield from ((document.name, document.url) for listed in answer.lists for document in listed.documents)
         if row is None:
-            yield from ((each.document.name, each.document.url) for each in answer.signatures)
+            yield from ((signature.document.name, signature.document.url) for signature in answer.signatures)
         for facts in answer.packages:
             if row is not None and (facts.platform in row.platforms or row.hash in facts.hashes):
                 yield f"package for {facts.platform}", facts.location

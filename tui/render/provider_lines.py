@@ -28,7 +28,7 @@ def of_provider(provider: ProviderReview) -> Look:
         return VERDICTS[Verdict.DISOWNED]
     if provider.waiting:
         return WAITING
-    if any(each.severity is Severity.WARNING for each in provider.changes):
+    if any(change.severity is Severity.WARNING for change in provider.changes):
         return SEVERITIES[Severity.WARNING]
     if provider.incomplete:
         return VERDICTS[Verdict.UNCHECKED]
@@ -55,7 +55,7 @@ def describe_findings(provider: ProviderReview, sides: Sequence[BaseSide] = (), 
 def _parts(provider: ProviderReview, sides: Sequence[BaseSide]) -> Iterator[str]:
     """From the alarm over findings and what stayed open to what is merely different."""
     counts, approved = provider.counts, provider.approved
-    errors = [each.code for each in provider.problems if each.severity is Severity.ERROR]
+    errors = [problem.code for problem in provider.problems if problem.severity is Severity.ERROR]
     loud = [code for code in errors if code in ALARMS or code in CHANGE_CODES]
     found = [*_names(loud)]
     if disowned := counts.get(Verdict.DISOWNED, 0):
@@ -68,14 +68,14 @@ def _parts(provider: ProviderReview, sides: Sequence[BaseSide]) -> Iterator[str]
         yield f"was {earlier}"
     yield from _changes(provider, Severity.WARNING)
     rest = [f"{approved} approved"] if approved else []
-    rest += [f"{counts[each]} {each}" for each in (Verdict.UNCHECKED,) if counts.get(each)]
+    rest += [f"{counts[verdict]} {verdict}" for verdict in (Verdict.UNCHECKED,) if counts.get(verdict)]
     if provider.audit is not None:
         rest += [
-            f"{each.source.id}: {each.outcome.label}"
-            for each in provider.audit.source_answers
-            if each.outcome in _SILENT
+            f"{result.source.id}: {result.outcome.label}"
+            for result in provider.audit.source_answers
+            if result.outcome in _SILENT
         ]
-    rest += [f"{counts[each]} {each}" for each in (Verdict.NEW,) if counts.get(each)]
+    rest += [f"{counts[verdict]} {verdict}" for verdict in (Verdict.NEW,) if counts.get(verdict)]
     yield from rest
     yield from _changes(provider, Severity.NOTE)
     if not found and not rest and counts.get(Verdict.CONFIRMED):
@@ -88,14 +88,14 @@ def _names(codes: Iterable[ProblemCode]) -> list[str]:
 
 def _changes(provider: ProviderReview, severity: Severity) -> list[str]:
     """The classes of the changes of one severity; that the version differs is said by the earlier one."""
-    kinds = [each.kind for each in provider.changes if each.severity is severity]
+    kinds = [change.kind for change in provider.changes if change.severity is severity]
     return _names(kind.code for kind in kinds if kind is not ChangeKind.UPGRADE)
 
 
 def _earlier(provider: ProviderReview, sides: Sequence[BaseSide]) -> str:
     """The versions that the base has instead, where that is a change."""
-    if not any(each.kind in _VERSIONS for each in provider.changes):
+    if not any(change.kind in _VERSIONS for change in provider.changes):
         return ""
     entries = (side.before(provider.address) for side in sides)
-    versions = dict.fromkeys(str(each.version) for each in entries if each is not None)
-    return " and ".join(each for each in versions if each != str(provider.entry.version))
+    versions = dict.fromkeys(str(entry.version) for entry in entries if entry is not None)
+    return " and ".join(version for version in versions if version != str(provider.entry.version))

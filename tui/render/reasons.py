@@ -75,7 +75,7 @@ def about_the_configuration(used: UsedConfiguration | None, notes: Iterable[str]
 
 def above_all(review: Review) -> tuple[Remark, ...]:
     """What of it has to be seen whatever provider is selected, the loudest first."""
-    odd = (each for each in review.lock_file.warnings if each.severity is not Severity.NOTE)
+    odd = (warning for warning in review.lock_file.warnings if warning.severity is not Severity.NOTE)
     return _remarks([*review.problems, *odd])
 
 
@@ -197,6 +197,6 @@ def keys_offered(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
 
 def remarks(about_file: Iterable[Remark], width: int) -> Iterator[Content]:
     """What no provider is to blame for, with what to do about it."""
-    for each in about_file:
-        yield from sentence(each.look, each.text, width)
-        yield from advice(each.hint, width, prefix="  ")
+    for remark in about_file:
+        yield from sentence(remark.look, remark.text, width)
+        yield from advice(remark.hint, width, prefix="  ")

@@ -73,8 +73,8 @@ def _banner(now: Session) -> Content:
 def against(now: Session) -> str:
     """What the lock file is compared with: the revision, or both sides of a merge. A whole commit ID is cut."""
     sides = () if now.review is None else now.review.standards.sides
-    names = [each.name for each in sides] or [now.base]
-    return " and ".join(each[:_DIGITS] if _COMMIT.fullmatch(each) else each for each in names)
+    names = [side.name for side in sides] or [now.base]
+    return " and ".join(name[:_DIGITS] if _COMMIT.fullmatch(name) else name for name in names)
 
 
 def _again(now: Session) -> str:

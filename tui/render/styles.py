@@ -127,8 +127,8 @@ REMOVED: Final = Look("\N{MINUS SIGN}", Hue.QUIET)
 def of_answer(provider: ProviderReview, answer: SourceAnswer) -> tuple[Look, str]:
     """The look of a source's answer, and the word that goes with it, empty for a plain answer."""
     if answer.outcome is Outcome.ANSWERED:
-        own = (each for each in provider.problems if each.source == answer.source.id)
-        worst = next((each for each in own if each.severity is Severity.ERROR), None)
+        own = (problem for problem in provider.problems if problem.source == answer.source.id)
+        worst = next((problem for problem in own if problem.severity is Severity.ERROR), None)
         return (Look("✗", Hue.BAD), meaning_of(worst.code).name) if worst else (OUTCOMES[answer.outcome], "")
     return OUTCOMES[answer.outcome], answer.outcome.label
 

@@ -25,19 +25,19 @@ _FIRST = 6
 
 def warning_lines(warnings: Sequence[WriteWarning], width: int, *, instead: str = OF_DECISIONS) -> Iterator[Content]:
     """Each with its provider, and what to do about all of them."""
-    for each in warnings[:_FIRST]:
-        look = SEVERITIES[_SEVERITIES.get(each.consequence, Severity.ERROR)]
-        yield from sentence(look, f"{provider_name(each.provider)}: {each.text}", width)
+    for warning in warnings[:_FIRST]:
+        look = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
+        yield from sentence(look, f"{provider_name(warning.provider)}: {warning.text}", width)
     if len(warnings) > _FIRST:
         yield Content(f"  and {counted(len(warnings) - _FIRST, 'warning')} more, named below the difference")
-    if any(each.consequence is Consequence.SIGNED_OTHERWISE for each in warnings):
+    if any(warning.consequence is Consequence.SIGNED_OTHERWISE for warning in warnings):
         yield from advice("compare the key with what its owner publishes, by another way than the registry", width)
-    if any(each.consequence is not Consequence.SIGNED_OTHERWISE for each in warnings):
+    if any(warning.consequence is not Consequence.SIGNED_OTHERWISE for warning in warnings):
         yield from advice(with_keys(instead), width)
 
 
 def warnings_below(warnings: Sequence[WriteWarning], width: int) -> Iterator[Content]:
     """Those for which there was no room above."""
-    for each in warnings[_FIRST:]:
-        look = SEVERITIES[_SEVERITIES.get(each.consequence, Severity.ERROR)]
-        yield from sentence(look, f"{provider_name(each.provider)}: {each.text}", width)
+    for warning in warnings[_FIRST:]:
+        look = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
+        yield from sentence(look, f"{provider_name(warning.provider)}: {warning.text}", width)

@@ -65,8 +65,8 @@ class CoverageScreen(Screen[None]):
         if review is None or review is self._drawn:
             return
         self._drawn = review
-        providers = sorted(review.providers, key=lambda each: self._place(each.address))
-        found = [(each, self._matrix(review, each)) for each in providers]
+        providers = sorted(review.providers, key=lambda provider: self._place(provider.address))
+        found = [(provider, self._matrix(review, provider)) for provider in providers]
         pending = decisions_of(app_of(self).session)
         self.query_one("#coverage").border_subtitle = plain(
             f"as with {counted(pending, 'decision')} unwritten" if pending else ""

@@ -110,7 +110,7 @@ def _kept(found: Sequence[Rerelease], width: int) -> Iterator[Content]:
 def _disposition(row: HashRow, width: int) -> Iterator[Content]:
     known = row.disposition
     signers = [fingerprint_groups(each) for each in sorted(known.signed_by_fingerprints)]
-    signers += [f"{each.name} ({each.scheme})" for each in sorted(known.signed_otherwise_by)]
+    signers += [f"{signer.name} ({signer.scheme})" for signer in sorted(known.signed_otherwise_by)]
     yield from heading("Disposition", width)
     unheard = row.verdict is Verdict.UNCHECKED
     yield from labelled("signed by", ", ".join(signers) or (_UNKNOWN if unheard else "nobody that counts"), width)
@@ -187,7 +187,7 @@ def _day(when: datetime | None) -> str:
 def _packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
     """The facts about every package that has this hash, or that is for one of its platforms."""
     for answer in audit.source_answers:
-        for facts in sorted(answer.packages, key=lambda each: by_popularity(each.platform)):
+        for facts in sorted(answer.packages, key=lambda package: by_popularity(package.platform)):
             if facts.platform in row.platforms or row.hash in facts.hashes:
                 yield from heading(f"Package at {answer.source.kind.label}", width)
                 yield from _package(answer, facts, width)

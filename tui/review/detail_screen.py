@@ -97,7 +97,7 @@ class DetailScreen(SpeakingScreen):
     @work(group="kept", exit_on_error=False)
     async def _find_kept(self, key: HashKey, provider: ProviderReview, kept: KeptPackages) -> None:
         try:
-            found = tuple(each for each in await kept(provider) if key.hash in map(str, each.locked))
+            found = tuple(rerelease for rerelease in await kept(provider) if key.hash in map(str, rerelease.locked))
         except LockwardenError as error:
             self.say(f"what earlier runs kept cannot be used: {error.message}")
             return

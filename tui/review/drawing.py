@@ -90,8 +90,8 @@ class ReviewDrawing:
     def _filter_line(self, review: Review, state: ReviewState) -> None:
         chosen = state.filter
         listed = steps.visible_providers(state, review)
-        shown = sum(len(steps.visible_rows(state, each)) for each in listed)
-        total = sum(len(each.rows) for each in review.providers)
+        shown = sum(len(steps.visible_rows(state, provider)) for provider in listed)
+        total = sum(len(provider.rows) for provider in review.providers)
         problem = chosen.problem or what_there_is(chosen, review.providers)
         clears = with_keys("⟨back⟩ clears")
         told = plain(f"{shown} of {total} shown, {clears}" if chosen.active else "")
@@ -100,7 +100,7 @@ class ReviewDrawing:
     def providers(self, now: Session, review: Review, state: ReviewState) -> None:
         """The list of providers."""
         listed = steps.visible_providers(state, review)
-        objected = sum(each.objected for each in listed)
+        objected = sum(provider.objected for provider in listed)
         title = f"Findings in {objected} of {len(listed)}" if objected else counted(len(listed), "provider")
         hidden = steps.left_out(state, review)
         more = with_keys(f"⟨changes⟩ shows {hidden} more") if hidden else ""

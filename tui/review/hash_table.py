@@ -183,7 +183,7 @@ def _platform(line: Line, width: int) -> _Cell:
 def _signers(row: HashRow, width: int) -> _Cell:
     known = row.disposition
     ids = [each[-(16 if width >= 16 else 8) :] for each in sorted(known.signed_by_gpg_key_ids)]
-    signers = [*ids, *(each.short for each in sorted(known.signed_otherwise_by))]
+    signers = [*ids, *(signer.short for signer in sorted(known.signed_otherwise_by))]
     if not signers:
         return _NOTHING
     more = f"+{len(signers) - 1}" if len(signers) > 1 else ""

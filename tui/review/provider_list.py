@@ -83,10 +83,10 @@ class ProviderList(LineList[ProviderAddress]):
     def show(self, listing: ProviderListing, progress: Progress, selected: ProviderAddress | None) -> None:
         """Show these providers in this order; only what differs is drawn anew."""
         self._listing, self._progress = listing, progress
-        providers = {each.address: each for each in listing.providers}
-        removed = {each.address: each for each in listing.removed}
+        providers = {provider.address: provider for provider in listing.providers}
+        removed = {provider.address: provider for provider in listing.removed}
         if providers.keys() != self._providers.keys() or removed.keys() != self._removed.keys():
-            self._longest = max((cells(each.short) for each in (*providers, *removed)), default=0)
+            self._longest = max((cells(address.short) for address in (*providers, *removed)), default=0)
             self._gone.clear()
         self._providers, self._removed = providers, removed
         retitle(self, Content(listing.title), Content(listing.subtitle))

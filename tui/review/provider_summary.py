@@ -131,7 +131,10 @@ def _sources(provider: ProviderReview, audit: Audit, width: int) -> Content:
         look, word = of_answer(provider, answer)
         parts.append(Content.assemble(plain(f"{answer.source.id} "), (f"{look.glyph} {word}".rstrip(), look.style)))
     looked = {
-        facts.platform for each in audit.source_answers for facts in each.packages if facts.outcome is Outcome.ANSWERED
+        facts.platform
+        for result in audit.source_answers
+        for facts in result.packages
+        if facts.outcome is Outcome.ANSWERED
     }
     known: set[object] = set()
     for answer in audit.source_answers:

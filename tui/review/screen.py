@@ -193,7 +193,10 @@ class ReviewScreen(SpeakingScreen):
         review = self.session.review
         if review is None or self.session.placeholder is not None:
             return ()
-        return tuple((f"{provider_name(each.address)} {each.entry.version}", each.address) for each in review.providers)
+        return tuple(
+            (f"{provider_name(provider.address)} {provider.entry.version}", provider.address)
+            for provider in review.providers
+        )
 
     def go_to(self, address: ProviderAddress) -> None:
         """Show this provider's hashes; a filter, or a list of changes only, that hides it is given up."""

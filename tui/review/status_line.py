@@ -81,7 +81,7 @@ class AnswerLine(Widget):
             self.refresh(layout=True)
 
     def _render_counts(self, form: Form) -> Content:
-        return spaced(*(_render_count(each, self.answer.chosen) for each in form), gap=_GAP)
+        return spaced(*(_render_count(count, self.answer.chosen) for count in form), gap=_GAP)
 
     def on_click(self, event: events.Click) -> None:
         """Choose the count that was clicked."""
@@ -93,7 +93,7 @@ class AnswerLine(Widget):
 
 def width_of(form: Form) -> int:
     """The cells that the counts take beside each other."""
-    return sum(cells(each.text) + _GAP for each in form) - (_GAP if form else 0)
+    return sum(cells(count.text) + _GAP for count in form) - (_GAP if form else 0)
 
 
 def _render_count(count: Count, chosen: Filter) -> Content:

@@ -99,8 +99,10 @@ class BasesScreen(ModalScreen[str]):
         rows = {_NOTHING: plain("nothing: review the whole lock file")} if self._base else {}
         if past or suggestions:
             rows[_HEAD] = _line(_HEAD, "", "what is not committed yet", width)
-        rows |= {each.revision.name: _row(each.revision, each.reason, width) for each in suggestions}
-        rows |= {each.revision.id: _row(each.revision, each.revision.subject, width) for each in past}
+        rows |= {
+            suggestion.revision.name: _row(suggestion.revision, suggestion.reason, width) for suggestion in suggestions
+        }
+        rows |= {revision.revision.id: _row(revision.revision, revision.revision.subject, width) for revision in past}
         if self._base and self._base not in rows:
             rows = {self._base: _line(self._base, "", "what it is compared with now", width), **rows}
         at = revisions.highlighted

@@ -55,8 +55,8 @@ class ChoiceScreen(ModalScreen[str]):
                 yield ProseView(id="text")
             with Horizontal(id="answers"):
                 yield Button(plain(f"{self._stay} (esc)"), id="stay")
-                for each in self._answers:
-                    yield Button(plain(f"{each.word} ({each.key})"), id=f"answer-{each.key}")
+                for alternative in self._answers:
+                    yield Button(plain(f"{alternative.word} ({alternative.key})"), id=f"answer-{alternative.key}")
 
     def on_mount(self) -> None:
         """Say what is asked."""
@@ -68,7 +68,7 @@ class ChoiceScreen(ModalScreen[str]):
 
     def on_key(self, event: events.Key) -> None:
         """Take the answer whose key it is."""
-        if any(event.key == each.key for each in self._answers):
+        if any(event.key == alternative.key for alternative in self._answers):
             event.stop()
             self.dismiss(event.key)
 

@@ -34,11 +34,11 @@ def once_stripping_is_confirmed(
 
 def _question(warnings: tuple[WriteWarning, ...]) -> Confirmation | None:
     """What is asked once more, by name; None where no protection is taken away."""
-    owners = [provider_name(each) for each in stripped(warnings)]
+    owners = [provider_name(address) for address in stripped(warnings)]
     if not owners:
         return None
     whom = shorten(owners[0], _NAME) if len(owners) == 1 else counted(len(owners), "provider")
-    rows = ((f"{provider_name(each.provider)}: {each.text}", "") for each in warnings if each.strips)
+    rows = ((f"{provider_name(warning.provider)}: {warning.text}", "") for warning in warnings if warning.strips)
     return Confirmation(
         title=f"This takes away the protection of {whom}",
         rows=(*rows, ("Whoever can change what a source gives out decides what is installed then.", "")),

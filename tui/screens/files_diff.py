@@ -32,7 +32,7 @@ class FilesDiffScreen(FileDiffScreen):
     def summary(self, width: int) -> Iterator[Content]:
         """What the write causes, how much goes and comes in how many files, and where something is to be thought of."""
         changes = [change for each in self._changed for change in each.review.changes.values()]
-        added, dropped = sum(len(each.add) for each in changes), sum(len(each.drop) for each in changes)
+        added, dropped = sum(len(change.add) for change in changes), sum(len(change.drop) for change in changes)
         add, drop = ("Writing adds", "drops") if self._writing else ("The decisions add", "drop")
         told = f"{add} {counted(added, 'hash', 'hashes')} and {drop} {dropped} in {counted(len(self._changed), 'file')}"
         yield from super().summary(width)

@@ -114,7 +114,7 @@ class HelpScreen(ModalScreen[None]):
         self._show()
 
     def _show(self) -> None:
-        found = [each for each in self._entries if each.has(self._words)]
+        found = [entry for entry in self._entries if entry.has(self._words)]
         told = f"{len(found)} of {len(self._entries)}, esc shows all" if self._words else "/ searches, esc closes"
         self.query_one("#help-box").border_subtitle = Content(told)
         for line in self.query(FilterLine):
@@ -206,11 +206,11 @@ def _rows(entries: Sequence[_Entry], width: int) -> Iterator[Content]:
         yield Content("")
         yield Content("Nothing here has all of these words.")
     section = ""
-    for each in entries:
-        if each.section != section:
-            section = each.section
+    for entry in entries:
+        if entry.section != section:
+            section = entry.section
             yield from heading(section, width)
-        yield from _lines_of(each, width)
+        yield from _lines_of(entry, width)
 
 
 @lru_cache(maxsize=_KEPT)

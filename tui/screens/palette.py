@@ -187,7 +187,7 @@ class HelpfulPalette(CommandPalette):
     @property
     def _searching(self) -> bool:
         """Whether what is listed is not yet what the words mean."""
-        return any(each.node is self and not each.is_finished for each in self.workers)
+        return any(worker.node is self and not worker.is_finished for worker in self.workers)
 
     @on(Input.Changed)
     def _typed_on(self) -> None:

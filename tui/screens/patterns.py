@@ -36,7 +36,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
         self._title = title
         self._warning = warning
         self._patterns = _patterns(addresses)
-        self._chosen = {str(each) for each in addresses}
+        self._chosen = {str(address) for address in addresses}
 
     def compose(self) -> ComposeResult:
         """The patterns, and the answers, the safe one first."""
@@ -78,11 +78,13 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
 
     def action_answer(self, agreed: bool) -> None:
         """Answer without a button."""
-        self.dismiss(tuple(self._patterns[each] for each in self._patterns if each in self._chosen) if agreed else ())
+        self.dismiss(
+            tuple(self._patterns[pattern] for pattern in self._patterns if pattern in self._chosen) if agreed else ()
+        )
 
 
 def _patterns(addresses: tuple[ProviderAddress, ...]) -> dict[str, ProviderPattern]:
     """Patterns by their text: the addresses, then the namespaces that they are in."""
-    texts = dict.fromkeys(str(each) for each in addresses)
-    texts |= dict.fromkeys(f"{each.hostname.display}/{each.namespace}/*" for each in addresses)
+    texts = dict.fromkeys(str(address) for address in addresses)
+    texts |= dict.fromkeys(f"{address.hostname.display}/{address.namespace}/*" for address in addresses)
     return {text: ProviderPattern.parse(text) for text in texts}

@@ -76,12 +76,12 @@ def listed_by(
             hint=f"registries may leave some out of their list; {_BY_NAME}",
         )
     said = f"{registry} lists {counted(len(repositories), 'repository that fits', 'repositories that fit')}"
-    theirs = tuple(each.path for each in repositories if each in locked)
+    theirs = tuple(repository.path for repository in repositories if repository in locked)
     return RepositoryList(
         look=OUTCOMES[Outcome.ANSWERED],
         message=f"{said}; locked providers among them: {len(theirs)} of {len(locked)}" if locked else said,
         locked=theirs,
-        others=tuple(each.path for each in repositories if each not in locked),
+        others=tuple(repository.path for repository in repositories if repository not in locked),
     )
 
 

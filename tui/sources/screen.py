@@ -81,7 +81,7 @@ class SourcesScreen(SpeakingScreen):
         yield Notice()
 
     def _modes(self) -> Iterator[tuple[str, Content, bool]]:
-        named = ", ".join(sorted(str(each) for each in self._choice.named))
+        named = ", ".join(sorted(str(platform) for platform in self._choice.named))
         meanings = {
             PlatformMode.AUTO: f"{named}, {_EVERYWHERE}",
             PlatformMode.CURRENT: f"{self._choice.current} alone",
@@ -119,7 +119,7 @@ class SourcesScreen(SpeakingScreen):
 
     def _addresses(self) -> tuple[ProviderAddress, ...]:
         review = self.lockwarden.session.review
-        return () if review is None else tuple(each.address for each in review.providers)
+        return () if review is None else tuple(provider.address for provider in review.providers)
 
     @property
     def _chosen(self) -> SourceSpec | None:
@@ -139,7 +139,7 @@ class SourcesScreen(SpeakingScreen):
     def _draw_platforms(self) -> None:
         self.query_one("#mode", Picker).show(self._modes())
         known = known_platforms(self.lockwarden.session.review, self._choice)
-        ticks = ((str(each), plain(str(each)), each in self._choice.chosen) for each in known)
+        ticks = ((str(platform), plain(str(platform)), platform in self._choice.chosen) for platform in known)
         self.query_one("#ticks", Picker).show(ticks)
         chosen = self._choice.mode is PlatformMode.CHOSEN
         self.query_one("#ticks").display = chosen

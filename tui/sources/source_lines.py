@@ -59,7 +59,7 @@ def source_lines(
 
 def _audit_of(review: Review | None, address: ProviderAddress | None) -> Audit | None:
     providers = () if review is None else review.providers
-    return next((each.audit for each in providers if each.address == address), None)
+    return next((provider.audit for provider in providers if provider.address == address), None)
 
 
 def _serves(spec: SourceSpec, address: ProviderAddress, audit: Audit | None, ids: Mapping[SourceSpec, str]) -> bool:
@@ -70,7 +70,9 @@ def _serves(spec: SourceSpec, address: ProviderAddress, audit: Audit | None, ids
 
 
 def _answers(review: Review | None, source: str) -> list[SourceAnswer]:
-    audits = [each.audit for each in review.providers if each.audit is not None] if review is not None else []
+    audits = (
+        [provider.audit for provider in review.providers if provider.audit is not None] if review is not None else []
+    )
     return [answer for audit in audits for answer in audit.source_answers if answer.source.id == source]
 
 
@@ -78,10 +80,10 @@ def _said(source_answers: list[SourceAnswer]) -> tuple[Look, str]:
     if not source_answers:
         return WAITING, "not asked yet"
     outcomes = Counter(answer.outcome for answer in source_answers)
-    worst = next(each for each in reversed(Outcome) if outcomes[each])
+    worst = next(outcome for outcome in reversed(Outcome) if outcomes[outcome])
     if worst is Outcome.ANSWERED:
         return OUTCOMES[worst], f"answered for {counted(len(source_answers), 'provider')}"
-    parts = [f"{outcomes[each]} {each.label}" for each in Outcome if outcomes[each]]
+    parts = [f"{outcomes[outcome]} {outcome.label}" for outcome in Outcome if outcomes[outcome]]
     detail = next(
         (answer.detail for answer in source_answers if answer.outcome is worst and answer.detail),
         "",
@@ -97,7 +99,7 @@ def drawn_source(line: SourceLine, width: int, selected: str) -> Content:
     place = plain(shorten(line.ref.location, room)) if room > 8 and line.ref.location != line.ref.id else Content("")
     said = next(sentence(line.look, line.said, max(10, width - 4)))
     below = [said, *_configured(line, max(10, width - 4), selected)]
-    return Content("\n").join([spaced(name, kind, place), *(Content("  ") + each for each in below)])
+    return Content("\n").join([spaced(name, kind, place), *(Content("  ") + content for content in below)])
 
 
 def _configured(line: SourceLine, width: int, selected: str) -> Iterator[Content]:

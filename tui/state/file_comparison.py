@@ -23,7 +23,7 @@ def compared(files: Files) -> Files:
     files = replace(files, sessions=MappingProxyType(dict(order)), current=order[0][0] if untouched else files.current)
     by_path: defaultdict[str, list[Drift]] = defaultdict(list)
     apart = Counter[str]()
-    lock_files = tuple(each.lock_file for each in reviews_of(files))
+    lock_files = tuple(review.lock_file for review in reviews_of(files))
     for drift in loudest_drift_first(drift_of(lock_files)):
         for form in drift.forms:
             for path in form.paths:

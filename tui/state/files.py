@@ -104,7 +104,10 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
         review, run = session.review, self.progress
         if review is None:
             return Progress(phase=run.phase)
-        jobs = {each.address: (review.settings, each.address, each.entry.version) for each in review.providers}
+        jobs = {
+            provider.address: (review.settings, provider.address, provider.entry.version)
+            for provider in review.providers
+        }
         states = {address: run.states[job] for address, job in jobs.items() if job in run.states}
         return replace(run, states=MappingProxyType(states), total=len(states))
 
@@ -210,7 +213,9 @@ def restarted(
         for path, session in files.sessions.items()
     }
     jobs = {
-        (each.settings, one.address, one.entry.version): WAITING for each in reviews_of(files) for one in each.providers
+        (review.settings, provider.address, provider.entry.version): WAITING
+        for review in reviews_of(files)
+        for provider in review.providers
     }
     progress = Progress(phase=Phase.RUNNING, states=MappingProxyType(jobs), total=len(jobs))
     return replace(with_sessions(files, fresh), progress=progress)
@@ -297,7 +302,7 @@ def held_against(files: Files, path: Path, standards: Standards) -> Files:
 
 def held_against_each_other(files: Files) -> Files:
     """The files with what they lock for different versions of one provider among what each is held against."""
-    in_run = locked_in_run(each.lock_file for each in reviews_of(files))
+    in_run = locked_in_run(review.lock_file for review in reviews_of(files))
     held = {
         path: steps.held_against(session, session.review.standards.with_run(in_run))
         for path, session in files.sessions.items()
@@ -308,4 +313,4 @@ def held_against_each_other(files: Files) -> Files:
 
 def reviews_of(files: Files) -> Iterable[Review]:
     """The reviews of the files that could be read."""
-    return (each.review for each in files.sessions.values() if each.review is not None)
+    return (session.review for session in files.sessions.values() if session.review is not None)

@@ -98,8 +98,8 @@ NO_FILTER: Final = Filter()
 def parse_filter(text: str) -> Filter:
     """Read a filter. It is read at every key, so it never fails: what means nothing is named in `problem`."""
     terms = text.split()[:_MAX_TERMS]
-    read = _read(each for each in terms if not each.startswith(_NOT))
-    negated = [_read([each.removeprefix(_NOT)]) for each in terms if each.startswith(_NOT)]
+    read = _read(term for term in terms if not term.startswith(_NOT))
+    negated = [_read([term.removeprefix(_NOT)]) for term in terms if term.startswith(_NOT)]
     problem = next((each.problem for each in (read, *negated) if each.problem), "")
     excluded = tuple(each for each in negated if each.active)
     return replace(read, text=text.strip(), excluded=excluded, problem=problem)
@@ -159,13 +159,13 @@ def _read(terms: Iterable[str]) -> Filter:
 def what_there_is(chosen: Filter, providers: Iterable[ProviderReview]) -> str:
     """Which value of a filter nothing here has, and what there is instead; empty where each is found or may come."""
     everything = tuple(providers)
-    if any(each.waiting for each in everything):
+    if any(provider.waiting for provider in everything):
         return ""
     parts = (chosen, *chosen.excluded)
     for name, wanted, known in (
-        ("platform", [each for part in parts for each in part.platforms], _platforms),
-        ("key", [each for part in parts for each in part.keys], _signers),
-        ("problem", [each for part in parts for each in part.problems], _problem_codes),
+        ("platform", [platform for part in parts for platform in part.platforms], _platforms),
+        ("key", [key for part in parts for key in part.keys], _signers),
+        ("problem", [problem for part in parts for problem in part.problems], _problem_codes),
     ):
         there = list(dict.fromkeys(each for provider in everything for each in known(provider))) if wanted else []
         names = "\n".join(f"{each}\n{_named(each) if name == 'problem' else ''}" for each in there)
@@ -189,7 +189,7 @@ def _signers(provider: ProviderReview) -> Iterator[str]:
 
 
 def _problem_codes(provider: ProviderReview) -> Iterator[str]:
-    return (each.code for each in provider.problems if each.severity is not Severity.NOTE)
+    return (problem.code for problem in provider.problems if problem.severity is not Severity.NOTE)
 
 
 def _named(code: str) -> str:
@@ -202,9 +202,9 @@ def _verdicts(values: list[str]) -> tuple[set[Verdict], str]:
     unknown = ""
     for value in values:
         if FINDING.startswith(value) or value == f"{FINDING}s":
-            found |= {each for each in Verdict if each.is_finding}
+            found |= {verdict for verdict in Verdict if verdict.is_finding}
             continue
-        named = {each for each in Verdict if each.startswith(value)}
+        named = {verdict for verdict in Verdict if verdict.startswith(value)}
         found |= named
         unknown = unknown or ("" if named else value)
     return found, unknown
@@ -226,7 +226,7 @@ def _lets_through(chosen: Filter, provider: ProviderReview, row: HashRow) -> boo
     if chosen.platforms and not any(wanted in name for wanted in chosen.platforms for name in platforms):
         return False
     known = row.disposition
-    others = {each.name for each in known.signed_otherwise_by}
+    others = {signer.name for signer in known.signed_otherwise_by}
     signers = known.signed_by_fingerprints | known.signed_by_gpg_key_ids | others
     if chosen.keys and not any(wanted in signer for wanted in chosen.keys for signer in signers):
         return False

@@ -71,10 +71,10 @@ class Doable(Struct, frozen=True, kw_only=True):
 
 def doable(now: ModulesState) -> Doable:
     """For which of the calls an action on all of them would do something; for none while they are not read."""
-    calls = [each for each in now.entries if isinstance(each, ListedCall)]
+    calls = [entry for entry in now.entries if isinstance(entry, ListedCall)]
     return Doable(
-        acceptable=tuple(each for each in calls if accepted_in_bulk(each)),
-        pinnable=tuple(each for each in calls if not why_not_pinned(each)),
+        acceptable=tuple(call for call in calls if accepted_in_bulk(call)),
+        pinnable=tuple(call for call in calls if not why_not_pinned(call)),
         objected=tuple(
             place for place, each in enumerate(now.entries) if isinstance(each, ReadingProblem) or findings_of(each)
         ),
@@ -92,8 +92,8 @@ def read(now: ModulesState, found: FoundModules) -> ModulesState:
 
     What the sources of unchanged calls mean stays known, and the selection stays on its call.
     """
-    before = {_same(each): each.resolution for each in (now.listing.calls if now.listing else ())}
-    calls = tuple(replace(each, resolution=before.get(_same(each))) for each in found.listing.calls)
+    before = {_same(call): call.resolution for call in (now.listing.calls if now.listing else ())}
+    calls = tuple(replace(call, resolution=before.get(_same(call))) for call in found.listing.calls)
     found = replace(found, listing=replace(found.listing, calls=calls))
     return replace(_selecting_again(now, found), placeholder=_empty(found.listing), asking=None)
 
@@ -107,7 +107,7 @@ def _selecting_again(now: ModulesState, found: FoundModules) -> ModulesState:
     selected = now.entry
     if not isinstance(selected, ListedCall):
         return replace(after, selected=0)
-    keys = [each.key if isinstance(each, ListedCall) else "" for each in after.entries]
+    keys = [entry.key if isinstance(entry, ListedCall) else "" for entry in after.entries]
     return replace(after, selected=keys.index(selected.key) if selected.key in keys else 0)
 
 
@@ -126,7 +126,7 @@ def unreadable(now: ModulesState, error: LockwardenError) -> ModulesState:
     """The moment after the calls, or the module lock that they are held against, could not be read."""
     rows: tuple[tuple[str, str], ...] = ((error.message, error.hint),)
     if isinstance(error, OwnFileError):
-        rows = tuple((str(each), each.hint) for each in error.diagnostics)
+        rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
     told = Placeholder(kind=PlaceholderKind.FAILED, title="The modules cannot be judged", rows=rows, keys=_KEYS)
     return replace(now, found=None, placeholder=told, asking=None)
 

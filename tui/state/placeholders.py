@@ -48,16 +48,18 @@ def loading(path: str) -> Placeholder:
 
 def unreadable(error: LockwardenError) -> Placeholder:
     """The lock file, or what it is held against, cannot be read; every problem is named, with line and what to do."""
-    if isinstance(error, LockFileInvalidError) and any(each.summary in IN_CONFLICT for each in error.diagnostics):
+    if isinstance(error, LockFileInvalidError) and any(
+        diagnostic.summary in IN_CONFLICT for diagnostic in error.diagnostics
+    ):
         return Placeholder(
             kind=PlaceholderKind.FAILED,
             title=f"{error.path} is in conflict",
-            rows=tuple((str(each), each.hint) for each in error.diagnostics),
+            rows=tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics),
             keys=(("⟨resolve⟩", "look at both sides, and resolve it"), _READ_AGAIN, _LEAVE),
             in_conflict=True,
         )
     if isinstance(error, LockFileInvalidError | OwnFileError):
-        rows = tuple((str(each), each.hint) for each in error.diagnostics)
+        rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
         return _failed(f"{error.path} cannot be used", *rows)
     what = "compared" if isinstance(error, GitError) else "read"
     return _failed(f"The lock file cannot be {what}", (error.message, error.hint))

@@ -331,8 +331,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
         """
         if self.held_to is None:
             return self, asked
-        typed = [each for each in asked if each not in self.sources]
+        typed = [spec for spec in asked if spec not in self.sources]
         now = self.held_to(base, typed)
         if asked == self.sources:
             return now, now.sources
-        return now, tuple(each for each in asked if each in typed or each in now.sources) or now.sources
+        return now, tuple(spec for spec in asked if spec in typed or spec in now.sources) or now.sources

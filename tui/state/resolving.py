@@ -77,7 +77,7 @@ def failed(now: ResolvingState, error: LockwardenError) -> ResolvingState:
     """The moment after the file could not be read, audited or resolved."""
     rows: tuple[tuple[str, str], ...] = ((error.message, error.hint),)
     if isinstance(error, LockFileInvalidError):
-        rows = tuple((str(each), each.hint) for each in error.diagnostics)
+        rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
     told = Placeholder(kind=PlaceholderKind.FAILED, title=f"{now.path} cannot be resolved", rows=rows, keys=_KEYS)
     return replace(now, placeholder=told)
 
@@ -96,8 +96,8 @@ def next_version(now: ResolvingState, provider: ResolvedProvider) -> Choices:
 
 def versions_of(provider: ResolvedProvider) -> list[Version]:
     """The versions that the sides lock, the highest first."""
-    versions = {each.entry.version for each in provider.candidates}
-    return sorted(versions, key=lambda each: (each.order_key, each.metadata), reverse=True)
+    versions = {candidate.entry.version for candidate in provider.candidates}
+    return sorted(versions, key=lambda version: (version.order_key, version.metadata), reverse=True)
 
 
 def _loading(title: str) -> Placeholder:

@@ -52,8 +52,8 @@ class ReviewState(Struct, frozen=True, kw_only=True):
 
 def arranged(state: ReviewState, review: Review) -> ReviewState:
     """The providers by weight of what was found, then by name; what a person has selected stays selected."""
-    by_weight = sorted(review.providers, key=lambda each: (each.weight, each.address.sort_key))
-    order = tuple(each.address for each in by_weight)
+    by_weight = sorted(review.providers, key=lambda provider: (provider.weight, provider.address.sort_key))
+    order = tuple(provider.address for provider in by_weight)
     if state.touched:
         return settled(replace(state, order=order), review)
     return settled(replace(state, order=order, provider=None, hash=None), review)
@@ -84,14 +84,14 @@ def visible_providers(state: ReviewState, review: Review) -> tuple[ProviderRevie
     With a base, only those that the change touches and those with findings or open questions, unless everything is to
     be shown.
     """
-    by_address = {each.address: each for each in review.providers}
+    by_address = {provider.address: provider for provider in review.providers}
     arranged_ones = [by_address[address] for address in state.order if address in by_address]
     if only_changes(state, review):
-        touched = [each for each in arranged_ones if _matters(each)]
+        touched = [provider for provider in arranged_ones if _matters(provider)]
         arranged_ones = touched or arranged_ones
     if not state.filter.active:
         return tuple(arranged_ones)
-    return tuple(each for each in arranged_ones if matches_provider(state.filter, each))
+    return tuple(provider for provider in arranged_ones if matches_provider(state.filter, provider))
 
 
 def only_changes(state: ReviewState, review: Review) -> bool:
@@ -109,7 +109,7 @@ def left_out(state: ReviewState, review: Review) -> int:
     """How many providers are not listed because the change does not touch them."""
     if not only_changes(state, review):
         return 0
-    untouched = sum(not _matters(each) for each in review.providers)
+    untouched = sum(not _matters(provider) for provider in review.providers)
     return untouched if untouched < len(review.providers) else 0
 
 
@@ -123,12 +123,12 @@ def visible_rows(state: ReviewState, provider: ProviderReview) -> tuple[HashRow,
 def listed_keys(state: ReviewState, review: Review) -> frozenset[HashKey]:
     """Every hash that can be reached without another filter; nothing else is ever decided in bulk."""
     listed = visible_providers(state, review)
-    return frozenset(key for each in listed for key in keys_of(each, visible_rows(state, each)))
+    return frozenset(key for provider in listed for key in keys_of(provider, visible_rows(state, provider)))
 
 
 def selected_provider(state: ReviewState, review: Review) -> ProviderReview | None:
     """The provider that is selected, or None when none is listed."""
-    return next((each for each in review.providers if each.address == state.provider), None)
+    return next((provider for provider in review.providers if provider.address == state.provider), None)
 
 
 def selected_row(state: ReviewState, review: Review) -> HashRow | None:
@@ -155,9 +155,9 @@ def with_provider(state: ReviewState, review: Review, address: ProviderAddress) 
 
 def gone_to(state: ReviewState, review: Review, address: ProviderAddress) -> ReviewState:
     """Select a provider, with its hashes in focus; what hides it is given up."""
-    if address not in {each.address for each in visible_providers(state, review)}:
+    if address not in {provider.address for provider in visible_providers(state, review)}:
         state = replace(state, filter=NO_FILTER)
-    if address not in {each.address for each in visible_providers(state, review)}:
+    if address not in {provider.address for provider in visible_providers(state, review)}:
         state = replace(state, everything=True)
     return with_pane(with_provider(state, review, address), Pane.HASHES)
 

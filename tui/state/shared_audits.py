@@ -36,6 +36,6 @@ def with_audit(
             continue
         platforms = platforms_for(session, review, audit)
         judged = judging.review(entry, audit, platforms=platforms, standards=review.standards)
-        providers = tuple(judged if each.entry is entry else each for each in review.providers)
+        providers = tuple(judged if provider.entry is entry else provider for provider in review.providers)
         found[path] = replace(session, review=replace(review, providers=providers))
     return found

@@ -76,7 +76,7 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
 
     def without_source(self, spec: SourceSpec) -> SourceChoice:
         """One source less."""
-        return replace(self, sources=tuple(each for each in self.sources if each != spec))
+        return replace(self, sources=tuple(source for source in self.sources if source != spec))
 
     def with_mode(self, mode: PlatformMode) -> SourceChoice:
         """Platforms chosen another way."""

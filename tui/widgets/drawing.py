@@ -36,7 +36,7 @@ class Drawing:
             drawn = [self.strip(row, place, style, width) for place, row in enumerate(rows[:height])]
             if None not in drawn:
                 blank = (style + Style(reverse=False)).rich_style
-                return [each.extend_cell_length(width, blank) for each in drawn if each is not None]
+                return [strip.extend_cell_length(width, blank) for strip in drawn if strip is not None]
         return Visual.to_strips(self._widget, content, width, height, style, pad=True)
 
     def strip(self, row: Content, place: int, style: Style, width: int) -> Strip | None:
@@ -63,7 +63,7 @@ class Drawing:
 def fits(row: Content, width: int) -> bool:
     """Whether a line is one as it stands, and no more than text and how it looks."""
     return (
-        row.cell_length <= width and "\t" not in row.plain and not any(_is_followed(each.style) for each in row.spans)
+        row.cell_length <= width and "\t" not in row.plain and not any(_is_followed(span.style) for span in row.spans)
     )
 
 

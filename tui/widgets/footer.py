@@ -87,7 +87,7 @@ class KeyLine(Widget, can_focus=False):
         if self._told:
             return self._told
         capped = self.app.native_ansi_color or self.app.no_color
-        return Content("  ").join([each.render(capped=capped) for each in self._hints])
+        return Content("  ").join([hint.render(capped=capped) for hint in self._hints])
 
     def _fitting(self) -> tuple[_Hint, ...]:
         by_action = {
@@ -96,7 +96,7 @@ class KeyLine(Widget, can_focus=False):
             if active.binding.show
         }
         hints = [self._hint(active) for active in reversed(by_action.values())]
-        return tuple(hints[place] for place in fitting([each.width + 2 for each in hints], self.size.width - 1))
+        return tuple(hints[place] for place in fitting([hint.width + 2 for hint in hints], self.size.width - 1))
 
     def _hint(self, active: ActiveBinding) -> _Hint:
         binding = active.binding
@@ -113,7 +113,7 @@ class KeyLine(Widget, can_focus=False):
     def on_mouse_move(self, event: events.MouseMove) -> None:
         """Tell what the key under the pointer does."""
         key = event.style.meta.get(_KEY)
-        self.tooltip = next((each.tooltip for each in self._hints if each.key == key), "") or None
+        self.tooltip = next((hint.tooltip for hint in self._hints if hint.key == key), "") or None
 
 
 def fitting(widths: Sequence[int], room: int) -> tuple[int, ...]:

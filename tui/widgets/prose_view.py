@@ -53,7 +53,7 @@ class ProseView(Widget):
         now = self._lay_out(width)
         if len(now) != len(before):
             self.refresh(layout=True)
-        elif not all(one.is_same(other) for one, other in zip(now, before, strict=True)):
+        elif not all(content.is_same(other) for content, other in zip(now, before, strict=True)):
             self.refresh()
 
     def _lay_out(self, width: int) -> Rows:
@@ -82,7 +82,7 @@ class ProseView(Widget):
     def _fit(self, width: int, rows: Rows) -> bool:
         before = self._as_it_stands
         if before[0] != width or before[1] is not rows:
-            self._as_it_stands = before = (width, rows, all(fits(each, width) for each in rows))
+            self._as_it_stands = before = (width, rows, all(fits(row, width) for row in rows))
         return before[2]
 
 

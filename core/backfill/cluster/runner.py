@@ -58,7 +58,7 @@ class _Batch(Struct):
     @property
     def key(self) -> str:
         """The same for the same packages, but for how often it was tried."""
-        keys = "\n".join(each.key for each in self.packages)
+        keys = "\n".join(package.key for package in self.packages)
         return f"lockwarden-{hashlib.sha256(keys.encode()).hexdigest()[:32]}-{self.tries}"
 
 
@@ -152,7 +152,7 @@ class ClusterEngine:
         if not killed_workers(error):
             raise not_done(error) from error
         if len(batch.packages) > 1:
-            self._waiting.extend(_Batch(packages=(each,), tries=batch.tries + 1) for each in batch.packages)
+            self._waiting.extend(_Batch(packages=(package,), tries=batch.tries + 1) for package in batch.packages)
         elif batch.tries < TRIES:
             self._waiting.append(_Batch(packages=batch.packages, tries=batch.tries + 1))
         else:
@@ -178,7 +178,7 @@ def _checked(batch: _Batch, answer: bytes) -> tuple[JournalLine, ...]:
         lines = lines_of(answer)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, TypeError) as error:
         raise ToolError(f"a worker gave something that is no line of a journal: {error}") from error
-    asked = {each.key: each for each in batch.packages}
+    asked = {planned_package.key: planned_package for planned_package in batch.packages}
     for line in lines:
         package = asked.pop(line.key, None)
         flaw = "nobody asked for it" if package is None or package.shasum != line.zh_expected else line.flaw

@@ -55,7 +55,7 @@ def ask_service_helper(
 
     Raises NoAnswerError when it could not be asked or did not answer in the form that the clients understand.
     """
-    arguments = (*(each.expose() for each in program.arguments), "get", host)
+    arguments = (*(argument.expose() for argument in program.arguments), "get", host)
     output = run_helper(program.path, arguments, environ=environ, folder=folder, limits=limits)
     if output.exit_code:
         said = "and said why" if output.complained else "and said nothing"
@@ -93,7 +93,7 @@ def _candidates(folders: Iterable[PurePath]) -> Iterator[Path]:
 
 def _names(folder: Path) -> list[str]:
     try:
-        return sorted(each.name for each in folder.iterdir())
+        return sorted(path.name for path in folder.iterdir())
     except (OSError, ValueError):
         return []
 

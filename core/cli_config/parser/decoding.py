@@ -152,7 +152,7 @@ def _texts_of(value: Value, name: str) -> tuple[str, ...]:
         return ()
     if not isinstance(value, HclList):
         raise _wrong_type(value, name, "a list of texts in brackets")
-    return tuple(text_of(each, name) for each in value.elements)
+    return tuple(text_of(element, name) for element in value.elements)
 
 
 def _number_of(value: Value, name: str) -> int:

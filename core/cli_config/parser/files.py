@@ -44,7 +44,7 @@ class FilesOnDisk:
 
     def names(self, folder: Path) -> list[str]:
         """What is in a folder. Raises OSError."""
-        return [each.name for each in folder.iterdir()]
+        return [path.name for path in folder.iterdir()]
 
     def revision(self, path: Path) -> str:  # noqa: ARG002 - the port's
         """Empty."""

@@ -97,8 +97,8 @@ class _Reader:
         for entry, folder in folders:
             try:
                 addresses = [
-                    ProviderAddress.parse(entry.name, default_registry=each.default_registry)
-                    for each in self._diagnostics.clients
+                    ProviderAddress.parse(entry.name, default_registry=client.default_registry)
+                    for client in self._diagnostics.clients
                 ]
             except InvalidAddressError as error:
                 self._complain(

@@ -192,7 +192,7 @@ def _inside(value: Value) -> Value:
         case HclBody():
             return _as_blocks(value)
         case HclList():
-            return HclList(tuple(_inside(each) for each in value.elements), value.line)
+            return HclList(tuple(_inside(element) for element in value.elements), value.line)
         case Literal():
             return value
         case _:

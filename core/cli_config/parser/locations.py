@@ -171,7 +171,7 @@ def locate_netrc(surroundings: Surroundings) -> PurePath | None:
 def helper_folders(surroundings: Surroundings) -> tuple[PurePath, ...]:
     """Where programs called `terraform-credentials-NAME` may be, the first one first."""
     plugins = (folder / "plugins" for folder in data_folders(surroundings))
-    return tuple(each for folder in plugins for each in (folder, folder / str(surroundings.platform)))
+    return tuple(path for folder in plugins for path in (folder, folder / str(surroundings.platform)))
 
 
 def implied_mirrors(surroundings: Surroundings) -> tuple[PurePath, ...]:

@@ -195,7 +195,7 @@ def _patterns(
 
 def _parsed(items: Sequence[HclItem], name: str, texts: Sequence[str], clients: tuple[Client, ...]) -> _Patterns:
     try:
-        return tuple(each for text in texts for each in ProviderPattern.parse_for(text, clients))
+        return tuple(pattern for text in texts for pattern in ProviderPattern.parse_for(text, clients))
     except InvalidAddressError as error:
         raise PatternProblem(
             error.message,

@@ -253,7 +253,7 @@ class CliConfig(Struct, frozen=True, kw_only=True):
 
     def checked(self) -> Self:
         """The configuration itself. Raises CliConfigError when a file of it could not be read."""
-        unreadable = tuple(each for each in self.diagnostics if each.unreadable)
+        unreadable = tuple(diagnostic for diagnostic in self.diagnostics if diagnostic.unreadable)
         if unreadable:
             raise CliConfigError(diagnostics=unreadable)
         return self

@@ -69,15 +69,15 @@ async def first_connected(
             done, _ = await asyncio.wait(
                 trying, timeout=_STAGGER if waiting else None, return_when=asyncio.FIRST_COMPLETED
             )
-            for each in done:
-                trying.discard(each)
-                if (error := each.exception()) is None:
-                    return each.result()
+            for future in done:
+                trying.discard(future)
+                if (error := future.exception()) is None:
+                    return future.result()
                 failure = error
         raise failure
     finally:
-        for each in trying:
-            each.cancel()
+        for future in trying:
+            future.cancel()
         for left in await asyncio.gather(*trying, return_exceptions=True):
             if not isinstance(left, BaseException):
                 await close(left)

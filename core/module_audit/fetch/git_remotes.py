@@ -86,7 +86,7 @@ class GitRemotes:
 
 def asking_settings() -> list[str]:
     """The options with which git is started wherever it asks servers."""
-    return [part for each in _SETTINGS for part in ("-c", each)]
+    return [part for setting in _SETTINGS for part in ("-c", setting)]
 
 
 def asking_environment(environ: Mapping[str, str], folder: str) -> dict[str, str]:

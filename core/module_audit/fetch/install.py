@@ -101,7 +101,7 @@ def module_folder(tree: Path, subdirectory: str) -> str:
 def _named(folder: Path, part: str) -> list[str]:
     """The names in a folder that a part of a pattern stands for."""
     try:
-        names = sorted(each.name for each in folder.iterdir())
+        names = sorted(path.name for path in folder.iterdir())
     except OSError:
         return []
     if not _WILD.search(part):
@@ -115,5 +115,5 @@ def _named(folder: Path, part: str) -> list[str]:
 
 
 def _holds(tree: Path) -> str:
-    folders = sorted(each.name for each in tree.iterdir() if each.is_dir())[:10]
+    folders = sorted(path.name for path in tree.iterdir() if path.is_dir())[:10]
     return f"the package has the folders {', '.join(folders)}" if folders else "the package has no folders"

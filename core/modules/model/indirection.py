@@ -54,7 +54,7 @@ def listed_versions(body: bytes) -> tuple[str, ...]:
     modules = read_json(body, _Versions).modules
     if not modules:
         raise BodyError("names no module")
-    return tuple(each.version for each in modules[0].versions)
+    return tuple(version.version for version in modules[0].versions)
 
 
 def location_in(body: bytes, header: str) -> Location:

@@ -65,11 +65,11 @@ class _Manifest(msgspec.Struct):
 def read_installed(data: bytes) -> Mapping[str, InstalledModule]:
     """The installed modules by their keys, such as `network.subnets`. Raises BodyError."""
     found: dict[str, InstalledModule] = {}
-    for each in read_json(data, _Manifest, whole=True).Modules:
-        if each.Key in found:
-            raise BodyError(f"has two entries for “{each.Key[:100]}”")
-        folder = posixpath.normpath(each.Dir.replace("\\", "/")) if each.Dir else ""
-        found[each.Key] = InstalledModule(source=each.Source, version=each.Version, folder=folder)
+    for module in read_json(data, _Manifest, whole=True).Modules:
+        if module.Key in found:
+            raise BodyError(f"has two entries for “{module.Key[:100]}”")
+        folder = posixpath.normpath(module.Dir.replace("\\", "/")) if module.Dir else ""
+        found[module.Key] = InstalledModule(source=module.Source, version=module.Version, folder=folder)
     return found
 
 

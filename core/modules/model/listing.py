@@ -75,4 +75,4 @@ class ModuleListing(Struct, frozen=True, kw_only=True):
     @property
     def not_installed(self) -> int:
         """How many modules no client installed, so that the calls inside of them are not there."""
-        return sum(each.installed is InstalledState.NOT_INSTALLED for each in self.calls)
+        return sum(call.installed is InstalledState.NOT_INSTALLED for call in self.calls)

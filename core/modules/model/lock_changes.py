@@ -86,11 +86,11 @@ def changes_of_lock(
     sides of a merge: an entry that is as it was there is not the change's doing, whatever the tip has. Who locked an
     entry, and when, is a claim and makes no difference. `counts` is whether the base's policy lets the change lock.
     """
-    named = {what_is_named(*_key(each)): each for each in tip.modules}
+    named = {what_is_named(*_key(module)): module for module in tip.modules}
     found: dict[tuple[str, str], LockChange] = {}
     for key in dict.fromkeys(map(_key, (*now.modules, *tip.modules))):
         after, before = now.of(*key), tip.of(*key)
-        if _says(after) in (_says(before), *(_says(each.of(*key)) for each in left)):
+        if _says(after) in (_says(before), *(_says(lock.of(*key)) for lock in left)):
             continue
         if before is None:
             alike = named.get(what_is_named(*key))

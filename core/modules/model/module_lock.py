@@ -85,7 +85,7 @@ class ModuleLock(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def _by_source(self) -> Mapping[tuple[str, str], LockedModule]:
-        return {(each.source, each.version): each for each in self.modules}
+        return {(module.source, module.version): module for module in self.modules}
 
 
 class HeldAgainst(Struct, frozen=True, kw_only=True):
@@ -210,22 +210,26 @@ def with_modules(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
 
     Raises OwnFileEditError when the file would not say exactly what it should.
     """
-    given = [replace(each, line=0, at=each.at.astimezone(UTC).replace(microsecond=0)) for each in entries]
-    known = {(each.source, each.version): each for each in given if lock.of(each.source, each.version) is not None}
+    given = [replace(entry, line=0, at=entry.at.astimezone(UTC).replace(microsecond=0)) for entry in entries]
+    known = {
+        (module.source, module.version): module
+        for module in given
+        if lock.of(module.source, module.version) is not None
+    }
     data = lock.data
     for old in reversed(lock.modules):  # from the end, so that the lines of those before stay
         if (new := known.get((old.source, old.version))) is not None:
             data = _replaced(data, old.line, _block(new))
-    added = [each for each in given if (each.source, each.version) not in known]
-    for each in added:
-        data = appended(data, _block(each) if data else f"{HEADER}\n{_block(each)}")
+    added = [module for module in given if (module.source, module.version) not in known]
+    for module in added:
+        data = appended(data, _block(module) if data else f"{HEADER}\n{_block(module)}")
     try:
         after = read_module_lock(data)
     except ModuleLockError as error:
         problem = error.diagnostics[0]
         raise OwnFileEditError(f"{MODULE_LOCK} cannot say it: {problem.message}", hint=problem.hint) from error
-    kept = [known.get((each.source, each.version)) or replace(each, line=0) for each in lock.modules]
-    if [replace(each, line=0) for each in after.modules] != [*kept, *added]:
+    kept = [known.get((module.source, module.version)) or replace(module, line=0) for module in lock.modules]
+    if [replace(module, line=0) for module in after.modules] != [*kept, *added]:
         raise OwnFileEditError(f"{MODULE_LOCK} would not say exactly what is to be locked")
     return data
 

@@ -73,9 +73,9 @@ def _sources(body: Body) -> Mapping[Span, str]:
     while waiting:
         inner = waiting.pop()
         for block in inner.of_type("module"):
-            for each in block.body.attributes:
-                if each.name == "source" and each.span is not None and isinstance(each.value, Text):
-                    found[each.span] = each.value.value
+            for attribute in block.body.attributes:
+                if attribute.name == "source" and attribute.span is not None and isinstance(attribute.value, Text):
+                    found[attribute.span] = attribute.value.value
         waiting += [block.body for block in inner.of_type("run")]
     return found
 

@@ -189,7 +189,7 @@ class _Walk:
             files = list(self._read(folder, tests=folder == self._root))
             if folder == self._root:
                 files += self._read(folder / TESTS, tests=True, only_tests=True)
-            self._known[folder] = calls_of(each for each in files if each is not None) if files else None
+            self._known[folder] = calls_of(file for file in files if file is not None) if files else None
         return self._known[folder]
 
     def _read(self, folder: Path, *, tests: bool, only_tests: bool = False) -> Iterator[CallsFile | None]:
@@ -204,7 +204,7 @@ class _Walk:
             return
         if not found.complete:
             self._problem(folder, "it has more names than are read")
-        ours, theirs = (chosen_names(found.names, each) for each in (self._client, self._client.other))
+        ours, theirs = (chosen_names(found.names, client) for client in (self._client, self._client.other))
         self._other_files = self._other_files or ours != theirs
         for name in ours:
             test = is_test(name)

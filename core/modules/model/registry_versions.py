@@ -45,14 +45,14 @@ class ModuleVersion(Struct, frozen=True, kw_only=True):
 
 def newest_version(versions: Iterable[str], constraint: str) -> ModuleVersion | None:
     """The newest of the versions that fits; None for none. What is no version is passed over."""
-    read = (_WHOLE.fullmatch(each) for each in versions if len(each) <= LONGEST)
+    read = (_WHOLE.fullmatch(version) for version in versions if len(version) <= LONGEST)
     known = [_version(match) for match in read if match is not None]
     terms = [_TERM.fullmatch(each) for each in constraint.split(",")] if constraint.strip() else []
     wanted = [(match["operator"], _version(match)) for match in terms if match is not None]
     if len(wanted) != len(terms) or len(constraint) > LONGEST:
         return None
-    fitting = [each for each in known if _fits(each, wanted)]
-    return max(fitting, key=lambda each: each.numbers, default=None)
+    fitting = [version for version in known if _fits(version, wanted)]
+    return max(fitting, key=lambda version: version.numbers, default=None)
 
 
 def _version(match: re.Match[str]) -> ModuleVersion:

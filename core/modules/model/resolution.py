@@ -126,7 +126,7 @@ def revision_in(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
     beginning = is_beginning(ref)
     if beginning and not any(name.startswith("refs/tags/") for name, _ in there):
         tips = {refs.get(f"{name}^{{}}", commit) for name, commit in refs.items() if not name.endswith("^{}")}
-        begun = sorted(each for each in tips if each.startswith(ref.lower()))
+        begun = sorted(tip for tip in tips if tip.startswith(ref.lower()))
         if len(begun) == 1:
             return begun[0], f"the commit that begins with {ref}, which is the end of a branch or has a tag"
         if begun:

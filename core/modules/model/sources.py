@@ -154,7 +154,7 @@ class RemoteSource(Struct, frozen=True, kw_only=True):
         said = self.url.first("archive")
         if said:
             return said if said not in _FALSE and said in _ARCHIVES else ""
-        return next((each for each in _ARCHIVES if self.url.path.endswith(f".{each}")), "")
+        return next((archive for archive in _ARCHIVES if self.url.path.endswith(f".{archive}")), "")
 
     @property
     def scheme(self) -> str:

@@ -70,12 +70,12 @@ def placed(review: ModuleReview, path_of: Callable[[str], str]) -> ModuleReview:
             replace(
                 listing,
                 path=path_of(listing.path),
-                calls=tuple(_placed(each, path_of) for each in listing.calls),
-                problems=tuple(replace(each, path=path_of(each.path)) for each in listing.problems),
+                calls=tuple(_placed(call, path_of) for call in listing.calls),
+                problems=tuple(replace(problem, path=path_of(problem.path)) for problem in listing.problems),
             )
             for listing in review.listings
         ),
-        locks=tuple(replace(each, path=path_of(each.path)) for each in review.locks),
+        locks=tuple(replace(lock, path=path_of(lock.path)) for lock in review.locks),
     )
 
 

@@ -74,7 +74,7 @@ def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRo
     about = (
         "Everything that speaks against what is locked, or leaves it open: once each, with all the places that have it."
     )
-    rows = (_finding(each, anchors) for each in tables.findings)
+    rows = (_finding(finding, anchors) for finding in tables.findings)
     return table(
         "findings",
         "Findings",
@@ -132,7 +132,7 @@ def repositories_section(tables: OrganisationTables, anchors: Anchors, room: Tab
         " entries are unsigned or drift, and what else is an error."
     )
     choices = {each.name.lower(): each.label for each in RepositoryAnswer if each in tables.counts}
-    rows = (_repository(each, anchors) for each in tables.repositories)
+    rows = (_repository(repository, anchors) for repository in tables.repositories)
     return table("repositories", "Repositories", about, columns, rows, room, choices=choices, empty="There is none.")
 
 
@@ -140,9 +140,11 @@ def _repository(row: RepositoryRow, anchors: Anchors) -> Row:
     repository = row.repository
     order = list(RepositoryAnswer).index(row.answer)
     problems = [
-        line for each in repository.problems for line in (each.message, *((f"→ {each.hint}",) if each.hint else ()))
+        line
+        for problem in repository.problems
+        for line in (problem.message, *((f"→ {problem.hint}",) if problem.hint else ()))
     ]
-    notes = element("ul", *(element("li", foreign(each)) for each in problems)) if problems else NOTHING
+    notes = element("ul", *(element("li", foreign(problem)) for problem in problems)) if problems else NOTHING
     answer = badge(row.answer.sign, row.answer.label, _ANSWER_TONES[row.answer])
     commit = element("p", foreign_code(repository.commit[:_DIGITS]), class_="commit") if repository.commit else NOTHING
     return Row(

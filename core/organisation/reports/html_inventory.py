@@ -63,8 +63,8 @@ def providers_section(tables: OrganisationTables, anchors: Anchors, room: TableR
         HtmlColumn("Which version where"),
     )
     about = "Every provider that is locked, who signs it, and which repositories use it."
-    names = {each.key.fingerprint: each.key.key_id for each in tables.result.reliance.keys}
-    rows = (_provider(each, anchors, names) for each in tables.result.reliance.providers)
+    names = {key.key.fingerprint: key.key.key_id for key in tables.result.reliance.keys}
+    rows = (_provider(provider, anchors, names) for provider in tables.result.reliance.providers)
     return table(
         "providers", "Providers", about, columns, rows, room, choices=_PROVIDER_CHOICES, empty="No provider is locked."
     )
@@ -86,7 +86,9 @@ def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Ro
             number(len(use.repositories)),
             number(use.files),
             Cell(
-                content=element("ul", *(_release(each, anchors, key_ids) for each in use.releases), class_="releases")
+                content=element(
+                    "ul", *(_release(release, anchors, key_ids) for release in use.releases), class_="releases"
+                )
             ),
         ),
         tags=tuple(tag for tag, so in tags.items() if so),
@@ -94,7 +96,7 @@ def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Ro
 
 
 def _release(release: ReleaseUse, anchors: Anchors, key_ids: dict[str, str]) -> Html:
-    signers = ", ".join(key_ids[each] for each in release.signers if each in key_ids)
+    signers = ", ".join(key_ids[signer] for signer in release.signers if signer in key_ids)
     by = f" signed by {signers}" if signers else f" {release.signing.label}"
     return element(
         "li", foreign_code(str(release.version)), words(by), words(" "), names_cell(release.labels, anchors).content
@@ -115,7 +117,7 @@ def keys_section(result: OrganisationResult, room: TableRoom) -> Html:
     )
     about = "The GPG keys whose signatures stand behind what is locked. Who a key says it is, is its maker's claim."
     choices = {"untrusted": "Not named by a policy", "stale": "Expired or revoked"}
-    rows = (_key(each) for each in result.reliance.keys)
+    rows = (_key(key) for key in result.reliance.keys)
     return table(
         "keys", "Signing keys", about, columns, rows, room, choices=choices, empty="No key stands behind anything."
     )
@@ -166,7 +168,7 @@ def drift_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom)
         "Providers that are locked in more than one way, but for other h1 hashes, which are ordinary. It objects to"
         " nothing."
     )
-    rows = (_way(each, anchors) for each in tables.drift)
+    rows = (_way(row, anchors) for row in tables.drift)
     choices = {"odd": "What stands out"}
     return table(
         "drift", "Drift", about, columns, rows, room, choices=choices, empty="Every provider is locked in one way."

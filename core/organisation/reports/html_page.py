@@ -115,7 +115,7 @@ def _header(tables: OrganisationTables, made: datetime | None) -> Html:
 
 def _tiles(tables: OrganisationTables) -> Iterator[Html]:
     result = tables.result
-    classes = Counter(each.kind for each in tables.findings)
+    classes = Counter(finding.kind for finding in tables.findings)
     unread = sum(tables.counts.get(each, 0) for each in (RepositoryAnswer.UNREADABLE, RepositoryAnswer.PARTLY))
     with_findings = tables.counts.get(RepositoryAnswer.FINDINGS, 0)
     stands_out = len({row.drift.address for row in tables.drift})
@@ -140,14 +140,14 @@ def _tile(target: str, count: int, text: str, *, tone: str) -> Html:
 def _about(result: OrganisationResult, version: str) -> Html:
     used = result.run.configuration
     lines = [f"Held against: {standards_words(result)}"]
-    lines += [f"Asked: {each.id} ({each.kind.label}, {each.location})" for each in result.run.sources]
+    lines += [f"Asked: {source.id} ({source.kind.label}, {source.location})" for source in result.run.sources]
     if used is not None:
-        files = [file_words(each) for each in used.files] or ["no CLI configuration file"]
-        lines += [f"Configuration: {each}" for each in files]
+        files = [file_words(file) for file in used.files] or ["no CLI configuration file"]
+        lines += [f"Configuration: {file}" for file in files]
         lines += [replaced_words(used)] if used.replaced_hosts else []
     lines.append(f"Made by Lockwarden {version}".rstrip())
     return element("section", element("h2", words("About this report"), id="about"), _list(lines), class_="about")
 
 
 def _list(lines: Sequence[str]) -> Html:
-    return element("ul", *(element("li", foreign(each)) for each in lines))
+    return element("ul", *(element("li", foreign(line)) for line in lines))

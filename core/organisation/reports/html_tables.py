@@ -95,7 +95,7 @@ def table(
             body.append(made)
     if not body and not left_out:
         return element("section", heading, element("p", words(empty), class_="empty"))
-    head = element("tr", *(_head(each) for each in columns))
+    head = element("tr", *(_head(column) for column in columns))
     told = NOTHING
     if left_out:
         told = element("p", words(f"{amount(left_out, 'more row')} left out for want of room; see the JSON report."))
@@ -124,10 +124,10 @@ def _head(column: HtmlColumn) -> Html:
 
 def _row(row: Row) -> Html:
     cells = (
-        element("th", each.content, scope="row", data_sort=each.sort)
-        if each.head
-        else element("td", each.content, data_sort=each.sort, class_=_number(each.number))
-        for each in row.cells
+        element("th", cell.content, scope="row", data_sort=cell.sort)
+        if cell.head
+        else element("td", cell.content, data_sort=cell.sort, class_=_number(cell.number))
+        for cell in row.cells
     )
     return element("tr", *cells, id=row.id, data_tags=" ".join(row.tags) or None)
 
@@ -161,7 +161,7 @@ class Anchors:
 
 def names_cell(labels: Sequence[str], anchors: Anchors) -> Cell:
     """Repositories: one by its name, several by their number, with their names to be opened."""
-    return _several(len(labels), [anchors.link(each) for each in labels[:MOST_NAMES]])
+    return _several(len(labels), [anchors.link(label) for label in labels[:MOST_NAMES]])
 
 
 def where_cell(where: Sequence[Where], anchors: Anchors) -> Cell:
@@ -178,13 +178,13 @@ def _places(label: str, places: Sequence[Where], anchors: Anchors) -> Html:
     ]
     if len(places) > _MOST_PATHS:
         told.append(words(f"and {len(places) - _MOST_PATHS} more"))
-    return together(anchors.link(label), *(together(words(" "), each) for each in told))
+    return together(anchors.link(label), *(together(words(" "), html) for html in told))
 
 
 def _several(count: int, names: Sequence[Html]) -> Cell:
     if count <= _FEW:
         return Cell(content=together(*names), sort=str(count), number=False)
-    items = [element("li", each) for each in names]
+    items = [element("li", name) for name in names]
     if count > len(names):
         items.append(element("li", words(f"and {count - len(names):,} more; see the JSON report")))
     summary = element("summary", words(amount(count, "repository", "repositories")))
@@ -193,5 +193,5 @@ def _several(count: int, names: Sequence[Html]) -> Cell:
 
 def folded(summary: str, lines: Iterable[str]) -> Html:
     """Lines that can be opened; nothing where there are none."""
-    items = [element("li", words(each)) for each in lines]
+    items = [element("li", words(line)) for line in lines]
     return element("details", element("summary", words(summary)), element("ul", *items)) if items else NOTHING

@@ -59,7 +59,7 @@ class ProviderUse(Struct, frozen=True, kw_only=True):
     @property
     def signing(self) -> Signing:
         """The worst of its versions: unsigned before what is not known."""
-        found = {each.signing for each in self.releases}
+        found = {release.signing for release in self.releases}
         return next(each for each in (Signing.UNSIGNED, Signing.UNKNOWN, Signing.SIGNED) if each in found)
 
 
@@ -90,14 +90,14 @@ class Reliance(Struct, frozen=True, kw_only=True):
     @property
     def lone(self) -> tuple[ProviderUse, ...]:
         """The providers that only one repository uses."""
-        return tuple(each for each in self.providers if each.lone)
+        return tuple(provider for provider in self.providers if provider.lone)
 
 
 def reliance_of(held: Iterable[HeldFile]) -> Reliance:
     """What some lock files rely on. Entries that wait for their audit rely on nothing that is known."""
     collected = _Collected()
-    for each in held:
-        collected.add(each)
+    for file in held:
+        collected.add(file)
     return Reliance(providers=collected.providers(), keys=collected.keys())
 
 
@@ -168,15 +168,15 @@ def _use(address: ProviderAddress, releases: list[tuple[Version, _Release]]) -> 
         releases=tuple(
             ReleaseUse(
                 version=version,
-                signing=each.signing,
-                signers=tuple(sorted(each.signers)),
-                labels=tuple(each.labels),
-                files=len(each.files),
+                signing=release.signing,
+                signers=tuple(sorted(release.signers)),
+                labels=tuple(release.labels),
+                files=len(release.files),
             )
-            for version, each in releases
+            for version, release in releases
         ),
-        repositories=tuple(dict.fromkeys(name for _, each in releases for name in each.repositories)),
-        files=len(set[int]().union(*(each.files for _, each in releases))),
+        repositories=tuple(dict.fromkeys(name for _, release in releases for name in release.repositories)),
+        files=len(set[int]().union(*(release.files for _, release in releases))),
     )
 
 
@@ -196,7 +196,7 @@ def _reliance(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) ->
     return KeyReliance(
         key=key,
         trusted=next((each for each in said if each), False if False in said else None),
-        providers=tuple(sorted({address for address, _ in releases}, key=lambda each: each.sort_key)),
+        providers=tuple(sorted({address for address, _ in releases}, key=lambda address: address.sort_key)),
         releases=len(releases),
         hashes=len(covered),
         repositories=tuple(dict.fromkeys(name for _, release in releases for name in release.repositories)),

@@ -54,7 +54,7 @@ class ProviderUseJson(Struct, frozen=True, kw_only=True):
             address=str(use.address),
             repositories=len(use.repositories),
             lock_files=use.files,
-            versions=[ReleaseUseJson.of(each) for each in use.releases],
+            versions=[ReleaseUseJson.of(release) for release in use.releases],
         )
 
 
@@ -95,7 +95,7 @@ class KeyRelianceJson(Struct, frozen=True, kw_only=True):
             expires=time_json(key.expires),
             state=key.state,
             trusted=reliance.trusted,
-            providers=[str(each) for each in reliance.providers],
+            providers=[str(provider) for provider in reliance.providers],
             versions=reliance.releases,
             hashes=reliance.hashes,
             repositories=list(reliance.repositories),
@@ -123,7 +123,7 @@ class DriftingJson(Struct, frozen=True, kw_only=True):
             address=str(row.drift.address),
             version=str(row.form.version),
             kinds=list(row.form.kinds),
-            hashes=[str(each) for each in sorted(row.form.hashes)],
-            lacking=[str(each) for each in sorted(row.drift.lacking(row.form))],
+            hashes=[str(hash_) for hash_ in sorted(row.form.hashes)],
+            lacking=[str(hash_) for hash_ in sorted(row.drift.lacking(row.form))],
             repositories=list(row.labels),
         )

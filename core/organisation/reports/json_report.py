@@ -60,9 +60,13 @@ class RepositoryFileJson(Struct, frozen=True, kw_only=True):
         return cls(
             path=file.path,
             exit_code=file.result.exit_code,
-            problems=[ProblemJson.of(each) for each in problems],
-            policies=[] if review is None else [StandardFileJson.of(each) for each in review.standards.policy_files],
-            approvals=[] if review is None else [StandardFileJson.of(each) for each in review.standards.approval_files],
+            problems=[ProblemJson.of(problem) for problem in problems],
+            policies=[]
+            if review is None
+            else [StandardFileJson.of(standard_file) for standard_file in review.standards.policy_files],
+            approvals=[]
+            if review is None
+            else [StandardFileJson.of(standard_file) for standard_file in review.standards.approval_files],
         )
 
 
@@ -113,8 +117,8 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
             unsigned=row.unsigned,
             drifting=row.drifting,
             errors=row.errors,
-            problems=[RepositoryProblemJson.of(each) for each in repository.problems],
-            lock_files=[RepositoryFileJson.of(each) for each in repository.files],
+            problems=[RepositoryProblemJson.of(problem) for problem in repository.problems],
+            lock_files=[RepositoryFileJson.of(file) for file in repository.files],
         )
 
 
@@ -227,9 +231,9 @@ def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str,
     document = OrganisationJson(
         answer=answer_in_words(result),
         exit_code=result.exit_code,
-        policies=[StandardFileJson.of(each) for each in result.policy_files],
+        policies=[StandardFileJson.of(file) for file in result.policy_files],
         standards_at=result.standards_at,
-        sources=[SourceJson.of(each) for each in result.run.sources],
+        sources=[SourceJson.of(source) for source in result.run.sources],
         configuration=ConfigurationJson.of(result.run.configuration),
         repositories=repositories,
         findings=findings,

@@ -40,28 +40,28 @@ def markdown_organisation(tables: OrganisationTables, *, limit: int = LIMIT) -> 
         prose(answers_line(tables)),
     ]
     page.section(head, rank=Rank.ANSWER)
-    errors = [each for each in tables.findings if each.finding.severity is Severity.ERROR]
+    errors = [finding for finding in tables.findings if finding.finding.severity is Severity.ERROR]
     _list(page, "Findings", map(_finding, errors), len(errors), rank=Rank.LOUD)
     _table(
         page,
         "Repositories",
         ("Repository", "Commit", "Lock files", "Answer", "What was found"),
-        [_repository(each) for each in tables.repositories],
+        [_repository(repository) for repository in tables.repositories],
         rank=Rank.LOUD,
     )
-    others = [each for each in tables.findings if each.finding.severity is not Severity.ERROR]
+    others = [finding for finding in tables.findings if finding.finding.severity is not Severity.ERROR]
     _list(page, "Warnings, approvals and what was not checked", map(_finding, others), len(others), rank=Rank.OPEN)
     _table(
         page,
         "Signing keys",
         ("Key ID", "Says it is", "State", "Policy", "Repositories", "Providers", "Locked hashes"),
-        [_key(each) for each in result.reliance.keys],
+        [_key(key) for key in result.reliance.keys],
     )
     _table(
         page,
         "Providers",
         ("Provider", "Versions", "Signed", "Repositories", "Lock files"),
-        [_provider(each) for each in result.reliance.providers],
+        [_provider(provider) for provider in result.reliance.providers],
     )
     drift = [
         table_row(
@@ -115,7 +115,7 @@ def _finding(shared: SharedFinding) -> list[str]:
 
 def _repository(row: RepositoryRow) -> str:
     repository = row.repository
-    told = [*numbers_of(row), *(each.message for each in repository.problems)]
+    told = [*numbers_of(row), *(problem.message for problem in repository.problems)]
     return table_row(
         (
             code(repository.label),
@@ -146,7 +146,7 @@ def _provider(use: ProviderUse) -> str:
     return table_row(
         (
             code(str(use.address)),
-            ", ".join(code(str(each.version)) for each in use.releases),
+            ", ".join(code(str(release.version)) for release in use.releases),
             use.signing.label,
             f"only {code(use.repositories[0])}" if use.lone else str(len(use.repositories)),
             str(use.files),

@@ -29,7 +29,7 @@ def amount(number: int, one: str, many: str = "") -> str:
 
 def answer_in_words(result: OrganisationResult) -> str:
     """What the whole organisation comes to."""
-    if not any(each.files for each in result.repositories):
+    if not any(repository.files for repository in result.repositories):
         return NOTHING_READ
     return _ANSWERS[result.exit_code]
 
@@ -38,7 +38,7 @@ def counts_in_words(tables: OrganisationTables) -> str:
     """How much was looked at, in one line."""
     result = tables.result
     reliance = result.reliance
-    releases = sum(len(each.releases) for each in reliance.providers)
+    releases = sum(len(provider.releases) for provider in reliance.providers)
     parts = (
         amount(len(result.repositories), "repository", "repositories"),
         amount(len(result.run.files), "lock file"),

@@ -50,8 +50,8 @@ class RepositoryResult(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def exit_code(self) -> ExitCode:
         """The worst of its lock files, and of what is wrong with the repository."""
-        own = code_for(unusable=any(each.severity is Severity.ERROR for each in self.problems))
-        return worst((own, *(each.result.exit_code for each in self.files)))
+        own = code_for(unusable=any(problem.severity is Severity.ERROR for problem in self.problems))
+        return worst((own, *(file.result.exit_code for file in self.files)))
 
 
 class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
@@ -75,8 +75,8 @@ class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def exit_code(self) -> ExitCode:
         """The worst of the repositories. A run that found no lock file has looked at nothing, and is never good."""
-        nothing = code_for(unusable=not any(each.files for each in self.repositories))
-        return worst((nothing, *(each.exit_code for each in self.repositories)))
+        nothing = code_for(unusable=not any(repository.files for repository in self.repositories))
+        return worst((nothing, *(repository.exit_code for repository in self.repositories)))
 
     @cached_property
     def reliance(self) -> Reliance:

@@ -55,7 +55,7 @@ SEVERITY_SIGNS: Final = {Severity.ERROR: "✗", Severity.WARNING: "▲", Severit
 
 def answer_of_repository(repository: RepositoryResult) -> RepositoryAnswer:
     """What a repository comes to, in words. One that was not looked at is never called good."""
-    read = any(each.result.review is not None for each in repository.files)
+    read = any(file.result.review is not None for file in repository.files)
     match repository.exit_code:
         case ExitCode.UNUSABLE_INPUT:
             return RepositoryAnswer.PARTLY if read else RepositoryAnswer.UNREADABLE
@@ -107,7 +107,7 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
         """The worst first; of equals in the order in which they were given."""
         entries = _Entries()
         drifting = self._drifting
-        rows = [_row(each, entries, drifting) for each in self.result.repositories]
+        rows = [_row(repository, entries, drifting) for repository in self.result.repositories]
         order = list(RepositoryAnswer)
         return tuple(sorted(rows, key=lambda row: (order.index(row.answer), -row.disowned, -row.unexplained)))
 
@@ -130,7 +130,7 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def unsigned(self) -> tuple[ProviderUse, ...]:
         """The providers of which some locked version is not signed."""
-        return tuple(each for each in self.result.reliance.providers if each.signing is Signing.UNSIGNED)
+        return tuple(provider for provider in self.result.reliance.providers if provider.signing is Signing.UNSIGNED)
 
     @cached_property
     def counts(self) -> Mapping[RepositoryAnswer, int]:
@@ -166,7 +166,7 @@ class _Entries:
                 provider.approved,
                 provider.counts.get(Verdict.UNCHECKED, 0),
                 int(provider.audit is not None and signing_of(provider.audit) is Signing.UNSIGNED),
-                sum(each.severity is Severity.ERROR for each in provider.problems),
+                sum(problem.severity is Severity.ERROR for problem in provider.problems),
             )
         return self._known[key]
 
@@ -174,10 +174,10 @@ class _Entries:
 def _row(
     repository: RepositoryResult, entries: _Entries, drifting: Mapping[str, frozenset[ProviderAddress]]
 ) -> RepositoryRow:
-    reviews = [each.result.review for each in repository.files if each.result.review is not None]
+    reviews = [file.result.review for file in repository.files if file.result.review is not None]
     numbers = [entries.of(provider) for review in reviews for provider in review.providers]
     disowned, unexplained, approved, unchecked, unsigned, errors = map(sum, zip(_NOTHING, *numbers, strict=True))
-    about_files = sum(each.severity is Severity.ERROR for review in reviews for each in review.problems)
+    about_files = sum(problem.severity is Severity.ERROR for review in reviews for problem in review.problems)
     return RepositoryRow(
         repository=repository,
         answer=answer_of_repository(repository),
@@ -187,7 +187,7 @@ def _row(
         approved=approved,
         unchecked=unchecked,
         unsigned=unsigned,
-        drifting=sum(len(drifting.get(each.result.path, ())) for each in repository.files),
+        drifting=sum(len(drifting.get(file.result.path, ())) for file in repository.files),
         errors=errors + about_files,
         standards=tuple(dict.fromkeys(standards_line(review.standards) for review in reviews)),
     )

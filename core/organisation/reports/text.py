@@ -66,12 +66,12 @@ def _repositories(tables: OrganisationTables) -> Iterator[str]:
 
 
 def _findings(tables: OrganisationTables, severity: Severity) -> Iterator[str]:
-    for each in tables.findings:
-        if each.finding.severity is severity:
-            about = f" in {each.release}" if each.release else ""
-            yield f"{SEVERITY_SIGNS[severity]} {each.finding.name}{about}: {each.message}"
-            yield from (f"    {line}" for line in first_of(each.finding.lines, _REASONS))
-            yield f"    {_held_by(each)}"
+    for finding in tables.findings:
+        if finding.finding.severity is severity:
+            about = f" in {finding.release}" if finding.release else ""
+            yield f"{SEVERITY_SIGNS[severity]} {finding.finding.name}{about}: {finding.message}"
+            yield from (f"    {line}" for line in first_of(finding.finding.lines, _REASONS))
+            yield f"    {_held_by(finding)}"
 
 
 def _held_by(shared: SharedFinding) -> str:
@@ -97,20 +97,20 @@ def _drift(tables: OrganisationTables) -> Iterator[str]:
 
 
 def _keys(result: OrganisationResult) -> Iterator[str]:
-    for each in result.reliance.keys:
-        names = ", ".join(each.key.user_ids) or "no user ID"
-        yield f"{each.key.key_id}  {names}"
-        yield f"    {each.key.fingerprint}, {each.key.state.label} now; {trust_words(each)}"
+    for key in result.reliance.keys:
+        names = ", ".join(key.key.user_ids) or "no user ID"
+        yield f"{key.key.key_id}  {names}"
+        yield f"    {key.key.fingerprint}, {key.key.state.label} now; {trust_words(key)}"
         yield (
-            f"    {amount(len(each.repositories), 'repository', 'repositories')}, {amount(each.files, 'lock file')},"
-            f" {amount(len(each.providers), 'provider')}, {amount(each.releases, 'version')},"
-            f" {amount(each.hashes, 'locked hash', 'locked hashes')}"
+            f"    {amount(len(key.repositories), 'repository', 'repositories')}, {amount(key.files, 'lock file')},"
+            f" {amount(len(key.providers), 'provider')}, {amount(key.releases, 'version')},"
+            f" {amount(key.hashes, 'locked hash', 'locked hashes')}"
         )
 
 
 def _lone(result: OrganisationResult) -> Iterator[str]:
     for use in result.reliance.lone:
-        versions = ", ".join(str(each.version) for each in use.releases)
+        versions = ", ".join(str(release.version) for release in use.releases)
         yield f"{use.address} {versions}: {use.repositories[0]}"
 
 

@@ -107,8 +107,10 @@ class BaseJson(Struct, frozen=True, kw_only=True):
         return cls(
             sides=[BaseSideJson.of(side) for side in sides],
             removed=[
-                RemovedJson(address=str(each.address), version=str(each.version), hashes=hashes_json(each.hash_set))
-                for each in review.removed
+                RemovedJson(
+                    address=str(provider.address), version=str(provider.version), hashes=hashes_json(provider.hash_set)
+                )
+                for provider in review.removed
             ],
         )
 
@@ -188,8 +190,8 @@ class StandardsJson(Struct, frozen=True, kw_only=True):
     def of(cls, standards: Standards) -> Self:
         """The files of one lock file's standards."""
         return cls(
-            policies=[StandardFileJson.of(each) for each in standards.policy_files],
-            approvals=[StandardFileJson.of(each) for each in standards.approval_files],
+            policies=[StandardFileJson.of(file) for file in standards.policy_files],
+            approvals=[StandardFileJson.of(file) for file in standards.approval_files],
         )
 
 

@@ -100,7 +100,7 @@ class OfferedKeyJson(KeyJson, frozen=True, kw_only=True):
     def of(cls, use: KeyUse, trusted: Trust) -> OfferedKeyJson:
         """The key with all that it was offered for."""
         key = KeyJson.of(use, trusted)
-        return OfferedKeyJson(**asdict(key), signings=[SigningJson.of(each) for each in use.signings])
+        return OfferedKeyJson(**asdict(key), signings=[SigningJson.of(signing) for signing in use.signings])
 
 
 class UnknownIssuerJson(Struct, frozen=True, kw_only=True):
@@ -142,7 +142,7 @@ class KeysLockFileJson(Struct, frozen=True, kw_only=True):
         return cls(
             path=result.path,
             standards=None if result.review is None else StandardsJson.of(result.review.standards),
-            problems=[ProblemJson.of(each) for each in result.problems],
+            problems=[ProblemJson.of(problem) for problem in result.problems],
         )
 
 
@@ -173,9 +173,9 @@ def json_keys(
     document = KeysJson(
         exit_code=exit_code,
         sources=[SourceJson.of(source) for source in result.sources],
-        lock_files=[KeysLockFileJson.of(each) for each in result.files],
+        lock_files=[KeysLockFileJson.of(file) for file in result.files],
         keys=[OfferedKeyJson.of(use, trust_in_run(result.reviews, use)) for use in uses],
-        unknown_issuers=[UnknownIssuerJson.of(each) for each in unknown],
+        unknown_issuers=[UnknownIssuerJson.of(issuer) for issuer in unknown],
         other_signatures=[FoundSignatureJson.of_signing(each) for each in signings_in_run(result.reviews)],
     )
     return json_text(document)

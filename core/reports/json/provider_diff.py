@@ -68,7 +68,7 @@ def json_provider_diff(
             relation=relation,
             before=before,
             after=after,
-            files=[FileDiffJson.of(each) for each in diff.files],
+            files=[FileDiffJson.of(file) for file in diff.files],
             alike=diff.alike,
             left_out=diff.left_out,
         )

@@ -77,8 +77,8 @@ class DriftFormJson(Struct, frozen=True, kw_only=True):
         return cls(
             version=str(form.version),
             kinds=list(form.kinds),
-            hashes=[str(each) for each in sorted(form.hashes)],
-            lacking=[str(each) for each in sorted(drift.lacking(form))],
+            hashes=[str(hash_) for hash_ in sorted(form.hashes)],
+            lacking=[str(hash_) for hash_ in sorted(drift.lacking(form))],
             paths=list(form.paths),
         )
 
@@ -115,7 +115,9 @@ class BothRegistriesJson(Struct, frozen=True, kw_only=True):
     @classmethod
     def of(cls, both: BothRegistries) -> Self:
         """One provider."""
-        return cls(places=[RegistryPlaceJson(address=str(each), paths=list(paths)) for each, paths in both.places])
+        return cls(
+            places=[RegistryPlaceJson(address=str(address), paths=list(paths)) for address, paths in both.places]
+        )
 
 
 class LeftOutJson(Struct, frozen=True, kw_only=True):
@@ -186,9 +188,9 @@ def _render(
     result: RunResult, version: str, rereleases: Sequence[Rerelease], budget: int, *, truncating: bool
 ) -> tuple[str, int]:
     shares = Shares(
-        budget, sum(len(each.review.providers) for each in result.files if each.review is not None), equal=truncating
+        budget, sum(len(file.review.providers) for file in result.files if file.review is not None), equal=truncating
     )
-    files = [LockFileJson.of(each, shares) for each in result.files]
+    files = [LockFileJson.of(file, shares) for file in result.files]
     # The remaining items are 2 to 5 levels deep. Overestimate their size only if the report is too large anyway.
     room = Room(shares.left, depth=5 if truncating else 2)
     drift = room.taken("drift", map(DriftJson.of, result.drift))
@@ -217,8 +219,8 @@ def _render(
 
 def _providers(review: Review, shares: Shares) -> list[ProviderJson]:
     described = []
-    for each in review.providers:
+    for provider in review.providers:
         room = shares.give()
-        described.append(ProviderJson.of(review, each, room))
+        described.append(ProviderJson.of(review, provider, room))
         shares.settle(room)
     return described

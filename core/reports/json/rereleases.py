@@ -84,7 +84,7 @@ class RereleaseJson(Struct, frozen=True, kw_only=True):
         return cls(
             address=str(found.address),
             version=str(found.version),
-            locked=[each.text for each in found.locked],
+            locked=[hash_.text for hash_ in found.locked],
             old=found.old.text,
             new=hash_json(found.new),
             platform=None if found.platform is None else str(found.platform),
@@ -95,7 +95,7 @@ class RereleaseJson(Struct, frozen=True, kw_only=True):
             gone_since=None if found.gone_since is None else f"{found.gone_since:%Y-%m-%d}",
             sightings=[SightingJson.of(each) for each in found.sightings],
             key=found.same_key,
-            files=[] if diff is None else [FileDiffJson.of(each) for each in diff.files],
+            files=[] if diff is None else [FileDiffJson.of(file) for file in diff.files],
             alike=0 if diff is None else diff.alike,
             left_out=0 if diff is None else diff.left_out,
         )

@@ -145,7 +145,7 @@ class SignatureJson(Struct, frozen=True, kw_only=True):
         return cls(
             document=DocumentJson.of(signature.document),
             issuers=list(signature.issuers),
-            keys=[JudgementJson.of(each) for each in signature.judgements],
+            keys=[JudgementJson.of(judgement) for judgement in signature.judgements],
             client=ConclusionJson.of(signature.conclusion),
         )
 
@@ -184,7 +184,7 @@ class OciChainJson(Struct, frozen=True, kw_only=True):
             index_digest=chain.index_digest,
             platform=platform_json(chain.platform),
             manifest_digest=chain.manifest_digest,
-            layers=[LayerJson(digest=each.digest, zh=hash_json(each.zh)) for each in layers_of(answer, chain)],
+            layers=[LayerJson(digest=layer.digest, zh=hash_json(layer.zh)) for layer in layers_of(answer, chain)],
             credentials=chain.credentials,
         )
 
@@ -214,8 +214,8 @@ class FindingJson(Struct, frozen=True, kw_only=True):
             detail=answer.detail,
             platforms=None if answer.platforms is None else platforms_json(answer.platforms),
             packages=[PackageJson.of(package) for package in answer.packages],
-            lists=[ListJson.of(each) for each in answer.lists],
-            signatures=[SignatureJson.of(each) for each in answer.signatures],
-            chains=[OciChainJson.of(answer, each) for each in answer.chains],
+            lists=[ListJson.of(hash_list) for hash_list in answer.lists],
+            signatures=[SignatureJson.of(signature) for signature in answer.signatures],
+            chains=[OciChainJson.of(answer, chain) for chain in answer.chains],
             token_hosts=list(answer.token_hosts),
         )

@@ -42,10 +42,12 @@ class AlikeFindings(Struct, frozen=True):
         """What several of these files have in common."""
         if len(files) < 2:
             return cls({}, {}, {}, {})
-        reviews = [(each.path, each.review) for each in files if each.review is not None]
-        rows = ((path, provider_row(review, each)) for path, review in reviews for each in changed_providers(review))
+        reviews = [(file.path, file.review) for file in files if file.review is not None]
+        rows = (
+            (path, provider_row(review, provider)) for path, review in reviews for provider in changed_providers(review)
+        )
         failures = in_several_files(files)
-        told = [(each.path, one) for each in files for one in own_findings(each, failures) if stands_open(one)]
+        told = [(file.path, one) for file in files for one in own_findings(file, failures) if stands_open(one)]
         words = ((path, _words_of(one)) for path, one in told if one.provider is not None)
         return cls(in_several(rows), in_several(words), {_words_of(one): one for _, one in reversed(told)}, failures)
 
@@ -63,7 +65,7 @@ def own_findings(file: FileResult, failures: Iterable[Problem]) -> list[LocatedF
 
 def changed_providers(review: Review) -> list[ProviderReview]:
     """The providers that the change touches, the loudest first."""
-    return [each for each in loudest_first(review) if each.changes]
+    return [provider for provider in loudest_first(review) if provider.changes]
 
 
 def stands_open(told: LocatedFinding) -> bool:

@@ -93,7 +93,7 @@ def _worst_first(result: RunResult) -> Sequence[FileResult]:
     loudest = loudest_of_run(result)
     return sorted(
         changed_first(result.files),
-        key=lambda each: (loudest is None or each is not loudest.file, WORST_FIRST.index(each.exit_code)),
+        key=lambda file: (loudest is None or file is not loudest.file, WORST_FIRST.index(file.exit_code)),
     )
 
 
@@ -146,7 +146,7 @@ def _details(page: MarkdownPage, file: FileResult, review: Review, alike: AlikeF
     decisions = [[f"- {word} {code(hash_)} of {code(whose)}"] for word, hash_, whose in decided(review)]
     _titled(page, "Decided, and not in the lock file yet", decisions, Rank.LOUD)
     well = not loud and not warn and not shared and file.exit_code is ExitCode.NOTHING_TO_OBJECT
-    rest = [each for each in providers if not each.changes]
+    rest = [provider for provider in providers if not provider.changes]
     if review.standards.sides:
         _changes(page, review, alike, folded=well)
     _titled(page, "What speaks against committing", [*map(_item, alike.without(loud))], Rank.LOUD)
@@ -156,7 +156,7 @@ def _details(page: MarkdownPage, file: FileResult, review: Review, alike: AlikeF
     _folded(page, "Notes", [_item(each) for each in told if _is_note(each)])
     _folded(page, "To add", [*_additions(providers)])
     title = "Unchanged" if review.standards.compares else "All providers"
-    _table(page, title, [provider_row(review, each) for each in rest], folded=True, rank=Rank.UNCHANGED)
+    _table(page, title, [provider_row(review, provider) for provider in rest], folded=True, rank=Rank.UNCHANGED)
 
 
 def _titled(page: MarkdownPage, title: str, items: Sequence[Sequence[str]], rank: Rank) -> None:
@@ -178,8 +178,8 @@ def _failure(problem: Problem, who: str) -> list[str]:
 
 def _changes(page: MarkdownPage, review: Review, alike: AlikeFindings, *, folded: bool) -> None:
     sides = review.standards.sides
-    rows = [provider_row(review, each) for each in changed_providers(review)]
-    own = [row for row in rows if row not in alike.rows] + [removed_row(each) for each in review.removed]
+    rows = [provider_row(review, provider) for provider in changed_providers(review)]
+    own = [row for row in rows if row not in alike.rows] + [removed_row(provider) for provider in review.removed]
     above = len(rows) + len(review.removed) - len(own)
     nothing = "" if rows or own or not review.standards.compares else ": nothing changed"
     about = [prose(f"Against {base_name(sides)}{nothing}")]
@@ -246,7 +246,7 @@ def _not_checked(providers: Sequence[ProviderReview], told: Collection[Problem])
     """Hashes that stay open for the same reasons together, then the questions that got no answer."""
     common = shared_reasons(providers)
     for reasons, groups in common.items():
-        count = f"{sum(len(each.rows) for each in groups)} hashes of {len(groups)} providers"
+        count = f"{sum(len(group.rows) for group in groups)} hashes of {len(groups)} providers"
         yield [f"- ? {count}", *_below([*open_reasons(reasons, told), *open_hashes(groups)])]
     shared = shared_lines(providers)
     for request, waits in shared.items():
@@ -265,8 +265,8 @@ def _not_checked(providers: Sequence[ProviderReview], told: Collection[Problem])
 
 
 def _drift(result: RunResult) -> Iterator[list[str]]:
-    for each in result.drift:
-        yield [f"- {prose(drift_head(each))}", *_below(form_line(each, form) for form in each.forms)]
+    for drift in result.drift:
+        yield [f"- {prose(drift_head(drift))}", *_below(form_line(drift, form) for form in drift.forms)]
     for both in result.both_registries:
         yield [f"- {prose(both_head(both))}", *_below(both_lines(both))]
 
@@ -274,7 +274,7 @@ def _drift(result: RunResult) -> Iterator[list[str]]:
 def _configuration(page: MarkdownPage, used: UsedConfiguration | None) -> None:
     if used is None:
         return
-    lines = [[f"- {prose(file_words(each))}"] for each in used.files] or [["- no CLI configuration file"]]
+    lines = [[f"- {prose(file_words(file))}"] for file in used.files] or [["- no CLI configuration file"]]
     if used.replaced_hosts:
         lines.append([f"- {prose(replaced_words(used))}"])
     if used.settings is not None:
@@ -291,8 +291,8 @@ def _standards(result: RunResult) -> Iterator[list[str]]:
 
 
 def _additions(providers: Iterable[ProviderReview]) -> Iterator[list[str]]:
-    for each in providers:
-        count = each.counts.get(Verdict.NEW, 0)
+    for provider in providers:
+        count = provider.counts.get(Verdict.NEW, 0)
         if count:
-            what = f"{count} new {'hashes' if count > 1 else 'hash'} of {_release(each)} that a client would record"
+            what = f"{count} new {'hashes' if count > 1 else 'hash'} of {_release(provider)} that a client would record"
             yield [f"- {what}; `lockwarden lock` with the same options adds {'them' if count > 1 else 'it'}"]

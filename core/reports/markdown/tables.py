@@ -27,7 +27,7 @@ def table_head() -> tuple[str, str]:
 
 def provider_row(review: Review, provider: ProviderReview) -> str:
     """One provider."""
-    changes = dict.fromkeys(each.kind.label for each in provider.changes)
+    changes = dict.fromkeys(change.kind.label for change in provider.changes)
     return table_row(
         (
             _mark(provider),
@@ -71,7 +71,7 @@ def _signers(review: Review, provider: ProviderReview) -> str:
     origin = provider.audit.origin
     documents = {} if origin is None else signers_by_document(origin)
     signers = sorted(frozenset[str]().union(*documents.values()))
-    told = [_signer(review, provider, each) for each in signers]
+    told = [_signer(review, provider, signer) for signer in signers]
     told += [
         f"{code(each.signature.signer.name)} ({each.signature.scheme}), trusted by {prose(each.signature.rule)}"
         for each in signings_of(review.standards, provider.audit)

@@ -19,7 +19,7 @@ def configuration_line(used: UsedConfiguration) -> str:
 
 def describe_configuration(used: UsedConfiguration) -> str:
     """List the configuration files with their digests, and the hosts whose services they override."""
-    parts = [file_words(each) for each in used.files] or ["no CLI configuration file"]
+    parts = [file_words(file) for file in used.files] or ["no CLI configuration file"]
     if used.replaced_hosts:
         parts.append(replaced_words(used))
     if used.settings is not None:
@@ -94,7 +94,7 @@ class ConfigurationJson(Struct, frozen=True, kw_only=True):
         if used is None:
             return None
         return cls(
-            files=[ConfigurationFileJson.of(each) for each in used.files],
+            files=[ConfigurationFileJson.of(file) for file in used.files],
             replaced_hosts=list(used.replaced_hosts),
             settings=SettingsJson.of(used.settings),
         )

@@ -132,7 +132,7 @@ def release_of(provider: ProviderReview) -> str:
 
 def loudest_first(review: Review) -> tuple[ProviderReview, ...]:
     """The providers by weight, then by address."""
-    return tuple(sorted(review.providers, key=lambda each: (each.weight, each.address.sort_key)))
+    return tuple(sorted(review.providers, key=lambda provider: (provider.weight, provider.address.sort_key)))
 
 
 def findings_of_run(result: RunResult) -> tuple[LocatedFinding, ...]:
@@ -237,7 +237,7 @@ def _of_row(row: HashRow, severity: Severity) -> Finding:
         code=_VERDICTS[row.verdict],
         severity=severity,
         message=row.hash.text if why is None else f"{row.hash}: {why.text}",
-        lines=tuple(reason_lines(each for each in row.reasons if each is not why or each.evidence)),
+        lines=tuple(reason_lines(reason for reason in row.reasons if reason is not why or reason.evidence)),
         line=row.line,
         subject=row.hash.text,
         reasons=reasons,
@@ -249,7 +249,7 @@ def _incomplete(provider: ProviderReview) -> Iterator[Finding]:
     """That something is open, where nothing else says so; and every question without an answer in any case."""
     questions = tuple(request.text for request in unanswered(provider))
     told = provider.counts.get(Verdict.UNCHECKED) or any(
-        each.code == ProblemCode.PLATFORM_UNCHECKED for each in provider.problems
+        problem.code == ProblemCode.PLATFORM_UNCHECKED for problem in provider.problems
     )
     if not provider.incomplete or (told and not questions):
         return

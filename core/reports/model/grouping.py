@@ -29,7 +29,7 @@ def named(paths: Sequence[str]) -> tuple[str, ...]:
 
 def changed_first(files: Iterable[FileResult]) -> tuple[FileResult, ...]:
     """The files that the change touches before the others; otherwise they stay in their order."""
-    return tuple(sorted(files, key=lambda each: not is_changed(each)))
+    return tuple(sorted(files, key=lambda file: not is_changed(file)))
 
 
 def is_changed(file: FileResult) -> bool:

@@ -66,10 +66,10 @@ def answer_of_run(result: RunResult) -> Answer:
     """The answer of the worst file, or of the modules where they are worse; of a run without any, that there is nothing
     to object to.
     """
-    code = worst(each.exit_code for each in result.files)
+    code = worst(file.exit_code for file in result.files)
     if result.modules is not None and result.exit_code is not code:
         return answer_for(result.exit_code)
-    answers = [answer_of(each) for each in result.files if each.exit_code is code]
+    answers = [answer_of(file) for file in result.files if file.exit_code is code]
     return answers[0] if answers else Answer.GOOD
 
 
@@ -132,11 +132,13 @@ def counts_in_words(review: Review) -> str:
 
     A failure that several providers met is one problem, as it is told once.
     """
-    approved = sum(each.approved for each in review.providers if not each.waiting)
+    approved = sum(provider.approved for provider in review.providers if not provider.waiting)
     counts = list(verdict_counts(review.counts, approved))
     shared = shared_problems(review.providers)
     causes = collect_causes(shared)
-    problems = [problem for each in review.providers for problem in each.problems if problem.cause not in causes]
+    problems = [
+        problem for provider in review.providers for problem in provider.problems if problem.cause not in causes
+    ]
     problems += [*shared, *review.problems]
     counts += _problem_counts(problems)
     if not review.providers:

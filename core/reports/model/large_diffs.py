@@ -61,7 +61,9 @@ def _pieces(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, int, 
         if place > begin and new_place > new_begin:
             between = SequenceMatcher(None, old[begin:place], new[new_begin:new_place])
             yield from (
-                (begin + each.a, new_begin + each.b, each.size) for each in between.get_matching_blocks() if each.size
+                (begin + match.a, new_begin + match.b, match.size)
+                for match in between.get_matching_blocks()
+                if match.size
             )
         if place < len(old):
             yield place, new_place, 1

@@ -127,7 +127,9 @@ def summarize_listing(listing: ModuleListing) -> str:
     """Name the most severe finding of a configuration, and count its findings and module calls."""
     told = findings_of_listing(listing)
     counts = Counter(each.finding.severity for each in told)
-    words = [f"{counts[each]} {each}{'s'[: counts[each] != 1]}" for each in Severity if counts[each]]
+    words = [
+        f"{counts[severity]} {severity}{'s'[: counts[severity] != 1]}" for severity in Severity if counts[severity]
+    ]
     total = len(listing.calls)
     words.append(f"{total} module call{'s'[: total != 1]}")
     if listing.not_installed:

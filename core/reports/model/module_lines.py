@@ -36,8 +36,8 @@ def module_lines(listings: Sequence[ModuleListing]) -> Iterator[str]:
         if place:
             yield ""
         yield f"{listing.path}: {_counts(listing)}"
-        for each in listing.calls:
-            yield from _call_lines(each)
+        for call in listing.calls:
+            yield from _call_lines(call)
         if listing.not_installed:
             init, count = f"{listing.client.command} init", listing.not_installed
             yield f"  Not installed: {count}. The calls inside of them are not listed; {init} fetches them"
@@ -46,15 +46,15 @@ def module_lines(listings: Sequence[ModuleListing]) -> Iterator[str]:
 def explained_calls(listings: Sequence[ModuleListing], key: str) -> Iterator[str]:
     """All that is known of the calls with this key, such as `network.subnets`; nothing where there is none."""
     for listing in listings:
-        found = [each for each in listing.calls if each.key == key and not each.call.test]
+        found = [call for call in listing.calls if call.key == key and not call.call.test]
         if found:
             yield f"{listing.path}: {listing.client.command}"
-        for each in found:
-            yield from _call_lines(each)
+        for call in found:
+            yield from _call_lines(call)
 
 
 def _counts(listing: ModuleListing) -> str:
-    counts = Counter(each.classified.pinning for each in listing.calls)
+    counts = Counter(call.classified.pinning for call in listing.calls)
     total = f"{len(listing.calls)} module call{'s'[: len(listing.calls) != 1]}"
     return "; ".join([total, *(f"{counts[each]} {each.label}" for each in Pinning if counts[each])])
 

@@ -25,10 +25,10 @@ def where_read(file: StandardFile) -> str:
 def standards_line(standards: Standards) -> str:
     """What a lock file was held against, as one sentence without a full stop."""
     parts = [
-        _those("policy", "no policy", (each for each in standards.policy_files if not each.proposed)),
-        _those("approvals", "no approvals", (each for each in standards.approval_files if not each.proposed)),
+        _those("policy", "no policy", (file for file in standards.policy_files if not file.proposed)),
+        _those("approvals", "no approvals", (file for file in standards.approval_files if not file.proposed)),
     ]
-    proposed = [each for each in (*standards.policy_files, *standards.approval_files) if each.proposed]
+    proposed = [file for file in (*standards.policy_files, *standards.approval_files) if file.proposed]
     if proposed:
         parts.append(f"proposed, and not counted: {', '.join(map(_file, proposed))}")
     return "; ".join(parts)
@@ -63,9 +63,9 @@ def _signature(file: StandardFile) -> str:
 def by_standards(result: RunResult) -> dict[str, list[str]]:
     """The paths of the lock files by what they were held against, in their order."""
     found: dict[str, list[str]] = {}
-    for each in result.files:
-        if each.review is not None:
-            found.setdefault(standards_line(each.review.standards), []).append(each.path)
+    for file in result.files:
+        if file.review is not None:
+            found.setdefault(standards_line(file.review.standards), []).append(file.path)
     return found
 
 

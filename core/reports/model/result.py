@@ -54,10 +54,10 @@ class FileResult(Struct, frozen=True, kw_only=True):
         """What this file alone would tell a script."""
         if self.checked:
             return code_for(
-                objected=any(each.severity is Severity.ERROR for each in self.problems),
-                incomplete=any(each.code in OPEN_METADATA for each in self.problems),
+                objected=any(problem.severity is Severity.ERROR for problem in self.problems),
+                incomplete=any(problem.code in OPEN_METADATA for problem in self.problems),
             )
-        unusable = self.review is None or any(each.severity is Severity.ERROR for each in self.problems)
+        unusable = self.review is None or any(problem.severity is Severity.ERROR for problem in self.problems)
         return code_for(unusable=unusable) if self.review is None or unusable else self.review.exit_code
 
 
@@ -104,20 +104,20 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def reviews(self) -> tuple[Review, ...]:
         """Those of the files that could be read."""
-        return tuple(each.review for each in self.files if each.review is not None)
+        return tuple(file.review for file in self.files if file.review is not None)
 
     @property
     def exit_code(self) -> ExitCode:
         """The worst of the files, and of the modules."""
         of_modules = () if self.modules is None else (self.modules.exit_code,)
-        return worst((*(each.exit_code for each in self.files), *of_modules))
+        return worst((*(file.exit_code for file in self.files), *of_modules))
 
     @cached_property
     def drift(self) -> tuple[Drift, ...]:
         """How the files differ in what they lock, the loudest first. It objects to nothing."""
-        return loudest_drift_first(drift_of(each.lock_file for each in self.reviews))
+        return loudest_drift_first(drift_of(review.lock_file for review in self.reviews))
 
     @cached_property
     def both_registries(self) -> tuple[BothRegistries, ...]:
         """The providers that the files lock under both default registries. It objects to nothing, either."""
-        return under_both_registries(each.lock_file for each in self.reviews)
+        return under_both_registries(review.lock_file for review in self.reviews)

@@ -67,6 +67,6 @@ class ModuleCheckJson(Struct, frozen=True, kw_only=True):
         return cls(
             answer=answer_for(review.exit_code),
             exit_code=review.exit_code,
-            locks=[ModuleLockJson.of(each, room) for each in review.locks],
-            configurations=[RootModuleJson.of(each, room) for each in review.listings],
+            locks=[ModuleLockJson.of(lock, room) for lock in review.locks],
+            configurations=[RootModuleJson.of(listing, room) for listing in review.listings],
         )

@@ -108,7 +108,7 @@ class ComparisonJson(Struct, frozen=True, kw_only=True):
         """One comparison."""
         return cls(
             state=found.state,
-            differences=[shortened(each, _LONGEST) for each in found.differences],
+            differences=[shortened(difference, _LONGEST) for difference in found.differences],
             reason=found.reason or None,
             installed=found.installed or None,
             package=found.package or None,

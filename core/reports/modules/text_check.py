@@ -18,8 +18,8 @@ from lockwarden.core.reports.model.module_lines import module_lines
 
 def module_headlines(review: ModuleReview) -> Iterator[str]:
     """The answer for each configuration, a line each."""
-    for each in review.listings:
-        yield f"modules of {each.path}: {listing_headline(each)}"
+    for listing in review.listings:
+        yield f"modules of {listing.path}: {listing_headline(listing)}"
     if not review.listings:
         yield "modules: there is no configuration"
 
@@ -52,5 +52,5 @@ def module_finding_lines(told: LocatedModuleFinding) -> Iterator[str]:
 
 def module_lock_lines(review: ModuleReview) -> Iterator[str]:
     """The module locks that counted."""
-    for each in review.locks:
-        yield f"Module lock: {lock_line(each)}"
+    for lock in review.locks:
+        yield f"Module lock: {lock_line(lock)}"

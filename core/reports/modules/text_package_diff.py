@@ -22,16 +22,16 @@ def diff_lines(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
     if diffs is None:
         return
     count = 0
-    for each in diffs:
+    for diff in diffs:
         count += 1
-        call = each.listed.call
+        call = diff.listed.call
         yield ""
-        yield f"{call.path}:{call.line}  {call_name(each.listed)}  {redacted_source(call.source)}"
-        if isinstance(each.diff, Unresolved):
-            yield f"  ? what is new in it is not known: {each.diff.reason}"
-            yield f"    → {each.diff.hint}"
+        yield f"{call.path}:{call.line}  {call_name(diff.listed)}  {redacted_source(call.source)}"
+        if isinstance(diff.diff, Unresolved):
+            yield f"  ? what is new in it is not known: {diff.diff.reason}"
+            yield f"    → {diff.diff.hint}"
         else:
-            yield from package_lines(each.diff)
+            yield from package_lines(diff.diff)
     if not count:
         yield ""
         yield "No source that is known to mean something else than what was locked"
@@ -54,26 +54,38 @@ def _of_file(file: FileDiff) -> Iterator[str]:
     yield from (f"    {line}" for line in file.lines)
     if file.not_shown:
         yield f"    … {file.not_shown}"
-        for sign, each in (("-", file.before), ("+", file.after)):
-            if each is not None:
-                yield f"    {sign} sha256 {each.digest}"
+        for sign, package_file in (("-", file.before), ("+", file.after)):
+            if package_file is not None:
+                yield f"    {sign} sha256 {package_file.digest}"
 
 
 def _sizes(file: FileDiff) -> str:
-    sizes = [_size(each) for each in (file.before, file.after) if each is not None and each.size is not None]
+    sizes = [
+        _size(package_file)
+        for package_file in (file.before, file.after)
+        if package_file is not None and package_file.size is not None
+    ]
     return f", {' → '.join(sizes)} bytes" if sizes else ""
 
 
 def _program(file: FileDiff) -> str:
     """That it is the program that a provider is, and what runs it."""
-    found = dict.fromkeys(each.program for each in (file.before, file.after) if each is not None and each.program)
+    found = dict.fromkeys(
+        package_file.program
+        for package_file in (file.before, file.after)
+        if package_file is not None and package_file.program
+    )
     return f" (the program, {' → '.join(found)})" if found else ""
 
 
 def modes_words(file: FileDiff) -> str:
     """The permissions, where they differ."""
-    modes = [each.mode for each in (file.before, file.after) if each is not None and each.mode is not None]
-    return f", mode {' → '.join(f'{each:o}' for each in modes)}" if len(set(modes)) > 1 else ""
+    modes = [
+        package_file.mode
+        for package_file in (file.before, file.after)
+        if package_file is not None and package_file.mode is not None
+    ]
+    return f", mode {' → '.join(f'{mode:o}' for mode in modes)}" if len(set(modes)) > 1 else ""
 
 
 def _size(file: PackageFile) -> str:

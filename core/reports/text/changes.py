@@ -18,7 +18,7 @@ _DIGITS_OF_A_COMMIT: Final = 12
 
 def base_name(sides: Sequence[BaseSide]) -> str:
     """The base in words: the revision, or both sides of a merge, in full and with the beginning of each commit's ID."""
-    return " and ".join(f"{each.name} ({_in_full(each)}{each.commit[:_DIGITS_OF_A_COMMIT]})" for each in sides)
+    return " and ".join(f"{side.name} ({_in_full(side)}{side.commit[:_DIGITS_OF_A_COMMIT]})" for side in sides)
 
 
 def _in_full(side: BaseSide) -> str:

@@ -34,10 +34,10 @@ def coverage_lines(review: Review, provider: ProviderReview) -> Iterator[str]:
     chain = correct_remedies(
         chain_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms), provider.rows
     )
-    for each in chain:
-        if (mark := _TOLD.get(each.standing)) is not None:
-            yield f"{mark} {each.platform} by the configured methods: {each.label}: {each.reason}"
-            yield f"  → {each.remedy}"
+    for verdict in chain:
+        if (mark := _TOLD.get(verdict.standing)) is not None:
+            yield f"{mark} {verdict.platform} by the configured methods: {verdict.label}: {verdict.reason}"
+            yield f"  → {verdict.remedy}"
     if chain:
         return
     cells = correct_remedies(

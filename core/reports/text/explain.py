@@ -48,7 +48,7 @@ def explain(review: Review, address: ProviderAddress) -> Iterator[str]:
 def _entry(provider: ProviderReview) -> Iterator[str]:
     entry = provider.entry
     yield f"line {entry.line}, version {entry.version}, constraints {entry.constraints or 'none'}"
-    schemes = Counter(each.scheme for each in entry.hash_set)
+    schemes = Counter(hash_.scheme for hash_ in entry.hash_set)
     counts = ", ".join(f"{number} {scheme}" for scheme, number in sorted(schemes.items()))
     yield f"{len(entry.hash_set)} hashes{f': {counts}' if counts else ''}"
     if not entry.protects:
@@ -85,7 +85,7 @@ def _required(requirement: PolicyRequirement) -> Iterator[str]:
     if requirement.signed:
         yield "signatures"
     for what, names in (
-        ("platforms", (str(each) for each in requirement.platforms)),
+        ("platforms", (str(platform) for platform in requirement.platforms)),
         ("schemes", requirement.schemes),
         ("a host among", requirement.hosts or ()),
         ("a namespace among", requirement.namespaces or ()),
@@ -100,11 +100,11 @@ def _sources(provider: ProviderReview) -> Iterator[str]:
         return
     for answer in provider.audit.source_answers:
         yield from finding_lines(answer)
-        for each in answer.lists:
-            complete = "complete" if each.complete else "not complete"
-            signers = ", ".join(sorted(signer[-16:] for signer in each.signers))
-            stands = f"signed by {signers}" if each.authenticated else "not authenticated"
-            yield f"  list of {len(each.hashes)} {each.scheme} hashes, {complete}, {stands}"
+        for hash_list in answer.lists:
+            complete = "complete" if hash_list.complete else "not complete"
+            signers = ", ".join(sorted(signer[-16:] for signer in hash_list.signers))
+            stands = f"signed by {signers}" if hash_list.authenticated else "not authenticated"
+            yield f"  list of {len(hash_list.hashes)} {hash_list.scheme} hashes, {complete}, {stands}"
     if provider.audit.summary is not None:
         yield f"together: {provider.audit.summary.label}"
 
@@ -120,8 +120,8 @@ def _keys(review: Review, provider: ProviderReview) -> Iterator[str]:
             made = f"covers {len(signing.hashes)} hashes" if signing.made_here else "did not sign it"
             why = f" ({signing.detail})" if signing.detail else ""
             yield f"  {signing.document} of {signing.source}: {signing.state.label}{why}, {made}"
-    for each in unknown_issuers(audits):
-        yield f"{each.document} of {each.source} names {', '.join(each.issuers)} as its signer, which nobody offers"
+    for issuer in unknown_issuers(audits):
+        yield f"{issuer.document} of {issuer.source} names {', '.join(issuer.issuers)} as its signer, which nobody offers"
 
 
 def _hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
@@ -131,7 +131,7 @@ def _hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
 
 
 def _problems(provider: ProviderReview) -> Iterator[str]:
-    changes = {each.problem for each in provider.changes}
+    changes = {change.problem for change in provider.changes}
     for problem in provider.problems:
         if problem in changes:
             continue

@@ -73,7 +73,7 @@ def _cells(review: Review, provider: ProviderReview, row: HashRow) -> tuple[str,
 
 
 def _signers(disposition: HashDisposition) -> str:
-    others = (f"{each.scheme} {each.name}" for each in sorted(disposition.signed_otherwise_by))
+    others = (f"{signer.scheme} {signer.name}" for signer in sorted(disposition.signed_otherwise_by))
     return ", ".join((*sorted(disposition.signed_by_gpg_key_ids), *others))
 
 

@@ -33,11 +33,11 @@ def key_lines(uses: Iterable[KeyUse], trust: Callable[[KeyUse], Trust] = _untold
 
 def unknown_issuer_lines(found: Iterable[UnknownIssuer]) -> Iterator[str]:
     """Signatures whose maker is among none of the keys that were offered: the one beside the others."""
-    for each in found:
+    for issuer in found:
         yield ""
-        yield f"Unknown issuer: {each.document} of {each.address} {each.version} at {each.source}"
-        yield from (f"  signed by {fingerprint_groups(issuer)}" for issuer in each.issuers)
-        yield from (f"  offered is {fingerprint_groups(offered)}" for offered in each.offered)
+        yield f"Unknown issuer: {issuer.document} of {issuer.address} {issuer.version} at {issuer.source}"
+        yield from (f"  signed by {fingerprint_groups(issuer)}" for issuer in issuer.issuers)
+        yield from (f"  offered is {fingerprint_groups(offered)}" for offered in issuer.offered)
 
 
 def other_lines(found: Iterable[OtherSigning]) -> Iterator[str]:

@@ -62,18 +62,18 @@ def text_report(result: RunResult, *, every_hash: bool = False) -> str:
     reasons, with their lines, belong beside the report.
     """
     files = changed_first(result.files)
-    lines = [f"{each.path}: {headline(each)}" for each in files]
+    lines = [f"{file.path}: {headline(file)}" for file in files]
     failures = in_several_files(files)
     module_heads, module_sections, module_locks = _of_modules(result.modules, every_call=every_hash)
     lines += module_heads
     heads = len(lines)
-    of_files = {each.path: _details(each, failures, every_hash=every_hash) for each in files}
+    of_files = {file.path: _details(file, failures, every_hash=every_hash) for file in files}
     alike = in_several((path, entry) for path, entries in of_files.items() for entry in entries)
-    shared = [("Problems", _of_failure(each, failures[each])) for each in _by_severity(failures)]
+    shared = [("Problems", _of_failure(problem, failures[problem])) for problem in _by_severity(failures)]
     shared += [(title, (*block, _in_files(paths))) for (title, block), paths in alike.items()]
     lines += _told("In several files", shared)
     for path, entries in of_files.items():
-        lines += _told(path if len(files) > 1 else "", [each for each in entries if each not in alike])
+        lines += _told(path if len(files) > 1 else "", [entry for entry in entries if entry not in alike])
     if drift := [*drift_lines(result.drift, result.both_registries)]:
         lines += ["", "Drift", *(f"  {line}" for line in drift)]
     lines += module_sections
@@ -180,7 +180,7 @@ def _sections(
     if every_hash:
         from lockwarden.core.reports.text.hash_table import provider_table
 
-        parts["Every hash"] = [line for each in review.providers for line in provider_table(review, each)]
+        parts["Every hash"] = [line for provider in review.providers for line in provider_table(review, provider)]
     yield from ((title, lines) for title, lines in parts.items() if lines)
 
 
@@ -228,7 +228,7 @@ def _file_problems(problems: Iterable[FileProblem]) -> Iterator[str]:
 
 def _problems(shared: Collection[Cause], provider: ProviderReview) -> Iterator[str]:
     """All of them but the changes, which have a section of their own, and those that others share."""
-    told = {each.problem for each in provider.changes}
+    told = {change.problem for change in provider.changes}
     for problem in _by_severity(each for each in provider.problems if each not in told and each.cause not in shared):
         yield from _problem(problem)
 
@@ -240,7 +240,7 @@ def _shared(shared: Mapping[Problem, Sequence[ProviderReview]]) -> Iterator[str]
 
 
 def _of_the_file(review: Review) -> Iterator[Problem]:
-    yield from (each for each in review.problems if each.code not in ABOUT_THE_FILE)
+    yield from (problem for problem in review.problems if problem.code not in ABOUT_THE_FILE)
 
 
 def _by_severity(problems: Iterable[_AnyProblem]) -> list[_AnyProblem]:
@@ -257,7 +257,7 @@ def _problem(problem: Problem) -> Iterator[str]:
 def _not_checked(providers: Sequence[ProviderReview], told: Collection[Problem]) -> Iterator[str]:
     common = shared_reasons(providers)
     for reasons, groups in common.items():
-        yield f"  ? {Verdict.UNCHECKED}: {sum(len(each.rows) for each in groups)} hashes of {len(groups)} providers"
+        yield f"  ? {Verdict.UNCHECKED}: {sum(len(group.rows) for group in groups)} hashes of {len(groups)} providers"
         yield from (f"    {line}" for line in open_reasons(reasons, told))
         yield from (f"    {line}" for line in open_hashes(groups))
     requests = shared_lines(providers)

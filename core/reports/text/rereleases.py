@@ -22,11 +22,11 @@ class DetailLine(NamedTuple):
 
 def rerelease_lines(rereleases: Iterable[Rerelease]) -> Iterator[str]:
     """Each package: what it was, since when it is gone, who signed, and what differs; nothing for none."""
-    for number, each in enumerate(rereleases):
+    for number, rerelease in enumerate(rereleases):
         if number == 0:
             yield TITLE
-        yield f"  {each.address} {each.version}"
-        yield from (f"    {line.text}" for line in describe_rerelease(each))
+        yield f"  {rerelease.address} {rerelease.version}"
+        yield from (f"    {line.text}" for line in describe_rerelease(rerelease))
 
 
 def describe_rerelease(found: Rerelease) -> Iterator[DetailLine]:
@@ -75,7 +75,7 @@ def _sighting_words(sighting: Sighting) -> str:
 def signers_words(found: Rerelease) -> str:
     """Who signed then and now."""
     now = ", ".join(sorted(found.signers_now)) or "nobody"
-    then = next((each.signers for each in reversed(found.states) if each.had_the_old and each.signers), frozenset())
+    then = next((state.signers for state in reversed(found.states) if state.had_the_old and state.signers), frozenset())
     match found.same_key:
         case SameKey.SAME:
             return f"signed by {found.same_key.label} as then: {now}"

@@ -74,7 +74,7 @@ PLAIN: Final = Page()
 
 def heads_of(result: RunResult) -> dict[str, Answer]:
     """How the first lines of a report begin, up to the answer that each gives."""
-    return {printed(f"{each.path}: {answer_of(each).label}"): answer_of(each) for each in result.files}
+    return {printed(f"{file.path}: {answer_of(file).label}"): answer_of(file) for file in result.files}
 
 
 def on_page(text: str, page: Page, heads: Mapping[str, Answer] | None = None) -> str:

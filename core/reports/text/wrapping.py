@@ -108,5 +108,5 @@ def _common_starts(rows: Sequence[str]) -> list[int]:
     """Where columns begin: a word stands there in some row, and in no row does anything stand in the gap before it."""
     starts = set[int]().union(*map(_starts, rows))
     first = min(len(row) - len(row.lstrip()) for row in rows)
-    clear = (each for each in starts if all(not row[max(first, each - len(_GAP)) : each].strip() for row in rows))
+    clear = (start for start in starts if all(not row[max(first, start - len(_GAP)) : start].strip() for row in rows))
     return sorted(each for each in clear if each >= first)

@@ -23,7 +23,7 @@ def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cl
     now = client_named_in(lock_file.data)
     if not had or any(side.client is now for side in had):
         return
-    side = next((each for each in had if each.client is not None), had[0])
+    side = next((base_side for base_side in had if base_side.client is not None), had[0])
     rules = f"{CLIENT_NAMES[lock_file.client]}'s rules"
     by = f"{rules}, as --client says" if given else rules if side.client is None else f"{rules}, as at {side.name}"
     other = lock_file.client.other

@@ -102,7 +102,7 @@ class BaseSide(Struct, frozen=True, kw_only=True):
 
     def audit(self, entry: LockedProvider) -> Audit | None:
         """The audit of the version that was locked there, when there is one."""
-        found = (each for each in self.audits if (each.address, each.version) == (entry.address, entry.version))
+        found = (audit for audit in self.audits if (audit.address, audit.version) == (entry.address, entry.version))
         return next(found, None)
 
 

@@ -119,20 +119,22 @@ def vouched_for(audit: Audit) -> frozenset[Hash]:
     evidence = Evidence(audit)
     if not evidence.origin_answered:
         return frozenset()
-    seen = (each for each in audit.observations if each.usable and evidence.platforms_of(each))
-    return frozenset(each for each in seen if evidence.confirms(each))
+    seen = (
+        observation for observation in audit.observations if observation.usable and evidence.platforms_of(observation)
+    )
+    return frozenset(hash_ for hash_ in seen if evidence.confirms(hash_))
 
 
 def signers_of(audit: Audit) -> frozenset[str]:
     """Fingerprints of the keys whose signatures over the origin's lists count."""
     lists = () if audit.origin is None else audit.origin.lists
-    return frozenset(signer for each in lists for signer in each.signers)
+    return frozenset(signer for hash_list in lists for signer in hash_list.signers)
 
 
 def is_alarm(foreign: Iterable[Hash]) -> bool:
     """Whether hashes of another version are more than the file that two releases may share: several, or an `h1`."""
     given = tuple(foreign)
-    return len(given) > 1 or any(each.scheme == H1 for each in given)
+    return len(given) > 1 or any(hash_.scheme == H1 for hash_ in given)
 
 
 def alarming(foreign: Mapping[Hash, LockedElsewhere]) -> Mapping[Hash, LockedElsewhere]:

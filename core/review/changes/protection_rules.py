@@ -34,7 +34,7 @@ def protection_changes(
         (ZH, "an OCI mirror cannot serve it, and no signed list names what is left"),
     ):
         if _of_scheme(before, scheme) and not _of_scheme(after, scheme):
-            worthless = any(each.scheme == scheme for each in after.hash_set)
+            worthless = any(hash_.scheme == scheme for hash_ in after.hash_set)
             # Other packages are often locked anew from another source; a policy can require their schemes.
             fewer = not change.same_packages and not worthless
             yield Change(
@@ -58,7 +58,7 @@ def protection_changes(
 
 
 def _listed(platforms: Iterable[Platform]) -> str:
-    return ", ".join(str(each) for each in sorted(platforms, key=by_popularity))
+    return ", ".join(str(platform) for platform in sorted(platforms, key=by_popularity))
 
 
 def _fewer(message: str) -> Change:
@@ -74,7 +74,7 @@ def _fewer(message: str) -> Change:
 
 
 def _of_scheme(entry: LockedProvider, scheme: str) -> frozenset[Hash]:
-    return frozenset(each for each in entry.hash_set if each.scheme == scheme and each.usable)
+    return frozenset(hash_ for hash_ in entry.hash_set if hash_.scheme == scheme and hash_.usable)
 
 
 def _lost_platforms(change: EntryChange, evidence: Evidence | None, schemes: Collection[str]) -> frozenset[Platform]:

@@ -105,11 +105,11 @@ def _swapped(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
     if not change.same_version:
         return
     for scheme in sorted(PREFERRED_SCHEMES):
-        added = sorted(each for each in change.added if each.scheme == scheme)
-        removed = sorted(each for each in change.removed if each.scheme == scheme and each.usable)
+        added = sorted(hash_ for hash_ in change.added if hash_.scheme == scheme)
+        removed = sorted(hash_ for hash_ in change.removed if hash_.scheme == scheme and hash_.usable)
         if not added or not removed or _all_confirmed((*added, *removed), context.evidence):
             continue
-        others = {each: context.others[each] for each in removed if each in context.others}
+        others = {hash_: context.others[hash_] for hash_ in removed if hash_ in context.others}
         # An entry that had another version's hashes is mended by just such a swap, which brings in as much as a bump.
         mended = len(others) == len(removed) and is_alarm(context.others)
         known = "; nothing confirms those that went" if _all_confirmed(added, context.evidence) and not mended else ""
@@ -150,7 +150,7 @@ def _version_of(change: EntryChange) -> str:
 
 
 def _all_confirmed(hashes: Iterable[Hash], evidence: Evidence | None) -> bool:
-    return evidence is not None and all(evidence.confirms(each) for each in hashes)
+    return evidence is not None and all(evidence.confirms(hash_) for hash_ in hashes)
 
 
 def _version(before: LockedProvider, after: LockedProvider, side: BaseSide) -> Change:
@@ -221,7 +221,7 @@ def _more_or_fewer(change: EntryChange, context: ChangeContext) -> Iterator[Chan
 def _platforms(hashes: Iterable[Hash], evidence: Evidence | None) -> tuple[str, ...]:
     if evidence is None:
         return ()
-    return tuple(sorted({str(each) for hash_ in hashes for each in evidence.platforms_of(hash_)}))
+    return tuple(sorted({str(platform) for hash_ in hashes for platform in evidence.platforms_of(hash_)}))
 
 
 class SignerChange(Struct, frozen=True, kw_only=True):
@@ -238,14 +238,14 @@ def signer_change(earlier: Audit, later: Audit) -> SignerChange | None:
 
     Only signatures that count are looked at, and only what the origin registry shows today.
     """
-    was = frozenset(each for signers in _documents(earlier).values() for each in signers)
+    was = frozenset(signer for signers in _documents(earlier).values() for signer in signers)
     origin = later.origin
     if not was or origin is None or not documents_read(origin):
         return None
     documents = _documents(later)
     if not documents:
         return SignerChange(was=was, now=frozenset())
-    others = frozenset(each for signers in documents.values() if not signers & was for each in signers)
+    others = frozenset(signer for signers in documents.values() if not signers & was for signer in signers)
     return SignerChange(was=was, now=others) if others else None
 
 

@@ -41,7 +41,7 @@ def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey
         return BulkDecision(made=(), summary="")
     allowed = choices(row.verdict, usable=row.hash.usable)
     begin = next_choice(review.decision(provider, row), allowed)
-    rows = {key: each for key in keys or (aim,) if (each := row_of(provider, key)) is not None}
+    rows = {key: hash_row for key in keys or (aim,) if (hash_row := row_of(provider, key)) is not None}
     if len(keys) < 2:
         return BulkDecision(
             made=tuple((key, begin) for key in _taken(begin, provider, rows, several=False)[0]), summary=""
@@ -65,11 +65,11 @@ def _taken(
     """Which hashes take a decision, and how many are passed over for which reason."""
     made: list[HashKey] = []
     passed_over = Counter[str]()
-    for key, each in rows.items():
-        refusal = refusal_in_range(each, chosen, alarmed=provider.alarmed) if several else ""
+    for key, row in rows.items():
+        refusal = refusal_in_range(row, chosen, alarmed=provider.alarmed) if several else ""
         if refusal:
             passed_over[refusal] += 1
-        elif chosen not in choices(each.verdict, usable=each.hash.usable):
+        elif chosen not in choices(row.verdict, usable=row.hash.usable):
             passed_over[f"{chosen} is no choice for it"] += 1
         else:
             made.append(key)

@@ -47,11 +47,11 @@ def _unsigned(review: Review, provider: ProviderReview, audit: Audit) -> frozens
     standards = review.standards
     found: set[Hash] = set()
     requirements = standards.policy.requirements_for(provider.address)
-    schemes = frozenset(scheme for each in requirements for scheme in each.signatures) & DOCUMENT_SCHEMES
-    if not schemes and not any(each.signed for each in requirements):
+    schemes = frozenset(scheme for requirement in requirements for scheme in requirement.signatures) & DOCUMENT_SCHEMES
+    if not schemes and not any(requirement.signed for requirement in requirements):
         return frozenset()
     evidence = evidence_under(standards.applied_policy(audit), review.platforms)
-    if any(each.signed for each in requirements):
+    if any(requirement.signed for requirement in requirements):
         found.update(unsigned_hashes(provider.entry, evidence))
     for scheme in schemes:
         found.update(without_signature(provider.entry, evidence, scheme, no_record)[0])
@@ -74,7 +74,7 @@ def approval_of(
     """
     dispositions = {} if provider.audit is None else review.standards.applied_policy(provider.audit).audit.dispositions
     signers = {each for known in dispositions.values() for each in known.signed_by_fingerprints}
-    platforms = {each for row in rows for each in row.platforms}
+    platforms = {platform for row in rows for platform in row.platforms}
     of_one = len(platforms) == 1 and all(row.platforms for row in rows)
     return Approval(
         path="",

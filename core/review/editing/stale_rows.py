@@ -26,7 +26,7 @@ def as_seen(seen: Review | None, now: Review, keys: Iterable[HashKey]) -> bool:
     """Whether all of these hashes stand now as they did in the review that a person had time to see."""
     if seen is None:
         return False
-    before, after = ({str(each.address): each for each in review.providers} for review in (seen, now))
+    before, after = ({str(provider.address): provider for provider in review.providers} for review in (seen, now))
     return all(_alike(before.get(key.address), after.get(key.address), key) for key in keys)
 
 

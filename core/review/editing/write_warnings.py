@@ -65,8 +65,8 @@ class WriteWarning(Struct, frozen=True, kw_only=True):
 
 def write_warnings(review: Review) -> tuple[WriteWarning, ...]:
     """What writing the decisions would cause, the worst first, each kind in the order of the lock file."""
-    changed = (each for each in review.providers if review.change(each) is not None)
-    return _sorted(review, ((each, entry_as_decided(review, each)) for each in changed))
+    changed = (provider for provider in review.providers if review.change(provider) is not None)
+    return _sorted(review, ((provider, entry_as_decided(review, provider)) for provider in changed))
 
 
 def warnings_of_going_back(review: Review, entries: Iterable[LockedProvider]) -> tuple[WriteWarning, ...]:
@@ -77,9 +77,13 @@ def warnings_of_going_back(review: Review, entries: Iterable[LockedProvider]) ->
     nothing was written in between, and the review has judged what comes back: to ask twice would be to cry wolf, and a
     question that is answered by habit guards nothing where it matters.
     """
-    before = {(each.address, each.version): each for each in entries}
-    found = ((each, before.get((each.address, each.entry.version))) for each in review.providers)
-    changed = ((each, entry) for each, entry in found if entry is not None and entry.hash_set != each.entry.hash_set)
+    before = {(entry.address, entry.version): entry for entry in entries}
+    found = ((provider, before.get((provider.address, provider.entry.version))) for provider in review.providers)
+    changed = (
+        (provider, entry)
+        for provider, entry in found
+        if entry is not None and entry.hash_set != provider.entry.hash_set
+    )
     return _sorted(review, changed)
 
 
@@ -95,7 +99,7 @@ def _sorted(review: Review, changed: Iterable[tuple[ProviderReview, LockedProvid
 
 def stripped(warnings: tuple[WriteWarning, ...]) -> tuple[ProviderAddress, ...]:
     """The providers that a write would take the protection of."""
-    return tuple(dict.fromkeys(each.provider for each in warnings if each.strips))
+    return tuple(dict.fromkeys(warning.provider for warning in warnings if warning.strips))
 
 
 def _of(review: Review, provider: ProviderReview, after: LockedProvider) -> Iterator[tuple[Consequence, str]]:
@@ -145,7 +149,7 @@ def _failing(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Co
     """Where `init` worked, and would not any more; then where it may be so, by what the sources name."""
     certain: dict[Platform, list[str]] = {}
     likely: dict[Platform, list[str]] = {}
-    chains = {each.platform: each.standing for each in after.chain}
+    chains = {verdict.platform: verdict.standing for verdict in after.chain}
     for was in before.chain:
         if was.standing in _WORKS and chains[was.platform] is Installability.FAILS:
             certain[was.platform] = []
@@ -202,8 +206,8 @@ def entry_as_decided(review: Review, provider: ProviderReview) -> LockedProvider
     change = review.change(provider)
     if change is None:
         return provider.entry
-    kept = tuple(each for each in provider.entry.hashes if each.hash not in change.drop)
-    added = tuple(LockedHash(hash=each, line=provider.entry.line) for each in sorted(change.add))
+    kept = tuple(hash_ for hash_ in provider.entry.hashes if hash_.hash not in change.drop)
+    added = tuple(LockedHash(hash=hash_, line=provider.entry.line) for hash_ in sorted(change.add))
     return replace(provider.entry, hashes=(*kept, *added))
 
 

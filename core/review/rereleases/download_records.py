@@ -66,7 +66,9 @@ def _sighting(line: JournalLine, package: Hash, address: ProviderAddress, versio
         place=redacted(line.url),
         came=came,
         instead=instead if instead is not None and instead.usable else None,
-        of_this_version=any((each.provider, each.version) == (provider, str(version)) for each in line.subjects),
+        of_this_version=any(
+            (subject.provider, subject.version) == (provider, str(version)) for subject in line.subjects
+        ),
     )
 
 

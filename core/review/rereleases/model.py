@@ -81,7 +81,7 @@ class Rerelease(Struct, frozen=True, kw_only=True):
     @property
     def same_key(self) -> SameKey:
         """Whether who signs today is who signed when the registry had the old package."""
-        then = [each.signers for each in self.states if each.had_the_old and each.signers]
+        then = [state.signers for state in self.states if state.had_the_old and state.signers]
         if not then or not self.signers_now:
             return SameKey.UNKNOWN
         return SameKey.SAME if self.signers_now & then[-1] else SameKey.OTHER
@@ -89,16 +89,16 @@ class Rerelease(Struct, frozen=True, kw_only=True):
     @property
     def had_until(self) -> datetime | None:
         """When the registry was first seen to have the old one, in its last state with it."""
-        return next((each.on for each in reversed(self.states) if each.had_the_old), None)
+        return next((state.on for state in reversed(self.states) if state.had_the_old), None)
 
     @property
     def gone_since(self) -> datetime | None:
         """When it was first seen without it, after it had had it."""
         seen = False
-        for each in self.states:
-            if seen and not each.had_the_old:
-                return each.on
-            seen = seen or each.had_the_old
+        for state in self.states:
+            if seen and not state.had_the_old:
+                return state.on
+            seen = seen or state.had_the_old
         return None
 
 
@@ -119,7 +119,7 @@ def given_out_today(provider: ProviderReview) -> Mapping[Hash, PackageFacts]:
     """The packages that were had from the origin registry for this audit, by their `zh`."""
     origin = None if provider.audit is None else provider.audit.origin
     packages = () if origin is None else origin.packages
-    return {each.zh: each for each in packages if each.zh is not None and each.zh.scheme == ZH}
+    return {package.zh: package for package in packages if package.zh is not None and package.zh.scheme == ZH}
 
 
 def nearest(size: int, packages: Mapping[Hash, PackageFacts]) -> tuple[Hash, ...]:
@@ -130,14 +130,14 @@ def nearest(size: int, packages: Mapping[Hash, PackageFacts]) -> tuple[Hash, ...
 
 def likeness(before: PackageTree, after: PackageTree) -> tuple[int, int, int, int]:
     """How like two packages are, to be compared: first whether their programs are for the same machine."""
-    kinds = [{each.program for each in tree.files.values() if each.program} for tree in (before, after)]
+    kinds = [{file.program for file in tree.files.values() if file.program} for tree in (before, after)]
     names = before.files.keys() & after.files.keys()
     same = sum(before.files[name].digest == after.files[name].digest for name in names)
     return (len(kinds[0] & kinds[1]), same, len(names), -abs(_size(before) - _size(after)))
 
 
 def _size(tree: PackageTree) -> int:
-    return sum(each.size or 0 for each in tree.files.values())
+    return sum(file.size or 0 for file in tree.files.values())
 
 
 def most_like(before: PackageTree, candidates: Iterable[tuple[Hash, PackageTree]]) -> Hash | None:

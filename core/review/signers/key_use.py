@@ -62,7 +62,7 @@ def code_of_signatures(audits: Iterable[Audit]) -> ExitCode:
         codes.append(code_for(incomplete=not audit.source_answers))
         codes += [
             code_for(
-                objected=any(each.conclusion.kind is ConclusionKind.REFUSED for each in answer.signatures),
+                objected=any(signature.conclusion.kind is ConclusionKind.REFUSED for signature in answer.signatures),
                 incomplete=answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED},
             )
             for answer in audit.source_answers
@@ -92,7 +92,9 @@ def why_no_key(answer: SourceAnswer) -> str:
     """Why an origin registry's answer has no key, or none whose signature counts; a part of a sentence."""
     if answer.outcome is not Outcome.ANSWERED:
         return f"{answer.outcome.label}{f', {answer.detail}' if answer.detail else ''}"
-    reasons = dict.fromkeys(each.conclusion.reason for each in answer.signatures if each.conclusion.reason)
+    reasons = dict.fromkeys(
+        signature.conclusion.reason for signature in answer.signatures if signature.conclusion.reason
+    )
     return "; ".join(reasons) or "the registry offers none"
 
 
@@ -118,12 +120,14 @@ def unknown_issuers(audits: Iterable[Audit]) -> tuple[UnknownIssuer, ...]:
             source=answer.source.id,
             document=signature.document.name,
             issuers=signature.issuers,
-            offered=tuple(dict.fromkeys(key.fingerprint for each in signature.judgements for key in each.keys)),
+            offered=tuple(
+                dict.fromkeys(key.fingerprint for judgement in signature.judgements for key in judgement.keys)
+            ),
         )
         for audit in audits
         for answer in audit.source_answers
         for signature in answer.signatures
-        if signature.issuers and not any(each.fingerprint for each in signature.judgements)
+        if signature.issuers and not any(judgement.fingerprint for judgement in signature.judgements)
     )
 
 

@@ -33,7 +33,7 @@ class OtherSigning(Struct, frozen=True, kw_only=True):
 
 def signings_of(standards: Standards, audit: Audit) -> tuple[OtherSigning, ...]:
     """The other signatures of one audit. Of several policies, each has to name a signer for it to count."""
-    by_policy = [tuple(_signings(each.applied_policy(audit).audit)) for each in standards.each]
+    by_policy = [tuple(_signings(context.applied_policy(audit).audit)) for context in standards.each]
     return tuple(min(judged, key=lambda each: each.signature.counts) for judged in zip(*by_policy, strict=True))
 
 
@@ -52,10 +52,10 @@ def _of_review(review: Review) -> Iterator[OtherSigning]:
 def _over_approvals(entry: LockedProvider, standards: Standards) -> Iterator[OtherSigning]:
     """Signatures that count over approvals of what is locked; of another, the problems of the lock file tell."""
     found: defaultdict[tuple[str, ApprovalSignature], set[Hash]] = defaultdict(set)
-    for each in standards.approvals.records:
-        about = (each.address, each.version) == (entry.address, entry.version)
-        if about and each.signature is not None and each.holds(standards.today):
-            found[each.path, each.signature].update(each.hashes)
+    for record in standards.approvals.records:
+        about = (record.address, record.version) == (entry.address, entry.version)
+        if about and record.signature is not None and record.holds(standards.today):
+            found[record.path, record.signature].update(record.hashes)
     for (path, signature), hashes in found.items():
         seen = SeenSignature(
             scheme=signature.scheme,
@@ -74,9 +74,9 @@ def _over_approvals(entry: LockedProvider, standards: Standards) -> Iterator[Oth
 def _digest(signature: ApprovalSignature, standards: Standards) -> str:
     """That of the file which was signed: the base can have one, and the change another."""
     known = {
-        (each.signature.signer, each.signature.serial): each.digest
-        for each in standards.approval_files
-        if each.signature is not None
+        (file.signature.signer, file.signature.serial): file.digest
+        for file in standards.approval_files
+        if file.signature is not None
     }
     return f"sha256:{known.get((signature.signer, signature.serial), '')}"
 
@@ -91,7 +91,7 @@ def _signings(audit: Audit) -> Iterator[OtherSigning]:
                 signature=seen,
                 hashes=frozenset(
                     hash_
-                    for hash_, each in answer.observations
-                    if isinstance(each, OtherSignature) and each.signature == seen
+                    for hash_, observation in answer.observations
+                    if isinstance(observation, OtherSignature) and observation.signature == seen
                 ),
             )

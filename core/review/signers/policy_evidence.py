@@ -61,17 +61,21 @@ def _signers(hash_: Hash, evidence: Evidence) -> Iterator[str]:
                 yield seen.fingerprint
             case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, seen):
                 signatures = evidence.observations(archive)
-                yield from (each.fingerprint for each in signatures if isinstance(each, SignedBy) and each.vouches)
+                yield from (
+                    signature.fingerprint
+                    for signature in signatures
+                    if isinstance(signature, SignedBy) and signature.vouches
+                )
             case _:
                 pass
 
 
 def _doubt(entry: LockedProvider, evidence: Evidence, signers: frozenset[str]) -> str:
     signing = {
-        each.fingerprint
+        observation.fingerprint
         for seen in evidence.audit.observations.values()
-        for each in seen
-        if isinstance(each, SignedBy) and each.vouches
+        for observation in seen
+        if isinstance(observation, SignedBy) and observation.vouches
     }
     if not signing:
         origin = evidence.origin

@@ -59,9 +59,9 @@ def _key_blocks(
     entries: Sequence[SeenEntry], keys: Mapping[str, KeySeen], day: date
 ) -> Iterator[tuple[tuple[str, ...], str]]:
     """A block for each key, with the patterns of its providers, by which people will look for it."""
-    for fingerprint in {signer for each in entries for signer in each.signers}:
-        signed = [each for each in entries if fingerprint in each.signers]
-        releases = len({(each.entry.address, each.entry.version) for each in signed})
+    for fingerprint in {signer for entry in entries for signer in entry.signers}:
+        signed = [entry for entry in entries if fingerprint in entry.signers]
+        releases = len({(entry.entry.address, entry.entry.version) for entry in signed})
         comments = [f"First seen on {day}, when it signed {releases} of the locked releases."]
         settings: list[NamedValue] = []
         key = keys.get(fingerprint)
@@ -70,8 +70,8 @@ def _key_blocks(
             comments.append(f"{key.algorithm}, {key.state.label} on that day")
             owner = next((name.strip() for name in key.user_ids if name.strip()), "")
             settings += [("owner", reveal(owner)[:LONGEST_OWNER])] if owner else []
-        mixed = {_namespace(each.entry.address) for each in entries if fingerprint not in each.signers}
-        patterns = _patterns((each.entry.address for each in signed), mixed)
+        mixed = {_namespace(entry.entry.address) for entry in entries if fingerprint not in entry.signers}
+        patterns = _patterns((entry.entry.address for entry in signed), mixed)
         settings.append(("providers", patterns))
         yield patterns, _comment(comments) + block_text(SIGNING_KEY, fingerprint, settings)
 
@@ -97,18 +97,18 @@ def _requirements(entries: Sequence[SeenEntry]) -> Iterator[str]:
     if not entries:
         return
     settings: list[NamedValue] = [("providers", (_EVERY,))]
-    signed = [each.entry.address for each in entries if each.covered]
+    signed = [entry.entry.address for entry in entries if entry.covered]
     if len(signed) == len(entries):
         settings.append(("signed", True))
     schemes, platforms = _common(entries)
     settings += [("platforms", platforms)] if platforms else []
     settings += [("schemes", schemes)] if schemes else []
-    hosts = {each.entry.address.hostname.ascii: each.entry.address.hostname.display for each in entries}
+    hosts = {entry.entry.address.hostname.ascii: entry.entry.address.hostname.display for entry in entries}
     settings.append(("hosts", tuple(hosts[key] for key in sorted(hosts))))
     yield block_text(REQUIRE, "", settings)
     if signed and len(signed) < len(entries):
-        others = {_namespace(each.entry.address) for each in entries if not each.covered}
-        bare = {each.entry.address for each in entries if not each.covered}
+        others = {_namespace(entry.entry.address) for entry in entries if not entry.covered}
+        bare = {entry.entry.address for entry in entries if not entry.covered}
         patterns = _patterns((address for address in signed if address not in bare), others)
         if patterns:
             yield block_text(REQUIRE, "", [("providers", patterns), ("signed", True)])
@@ -116,9 +116,9 @@ def _requirements(entries: Sequence[SeenEntry]) -> Iterator[str]:
 
 def _common(entries: Sequence[SeenEntry]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """The schemes that every entry has a hash of, and the platforms that all have them for, where that is known."""
-    usable = [{hash_.scheme for hash_ in each.entry.hash_set if hash_.usable} for each in entries]
+    usable = [{hash_.scheme for hash_ in entry.entry.hash_set if hash_.usable} for entry in entries]
     schemes = tuple(scheme for scheme in (H1, ZH) if all(scheme in each for each in usable))
-    known = [_platforms(each, schemes) for each in entries if any(each.platforms.values())]
+    known = [_platforms(entry, schemes) for entry in entries if any(entry.platforms.values())]
     platforms = frozenset.intersection(*known) if known else frozenset()
     return schemes, tuple(map(str, sorted(platforms, key=by_popularity)))
 
@@ -134,12 +134,14 @@ def _platforms(entry: SeenEntry, schemes: Iterable[str]) -> frozenset[Platform]:
 def _doubts(entries: Iterable[SeenEntry]) -> Iterator[str]:
     """Comments about what is not required, so that it does not go unnoticed."""
     unnamed = dict.fromkeys(
-        f"No key is named for {each.entry.address} {each.entry.version}: {each.doubt}" for each in entries if each.doubt
+        f"No key is named for {entry.entry.address} {entry.entry.version}: {entry.doubt}"
+        for entry in entries
+        if entry.doubt
     )
     partly = dict.fromkeys(
-        f"Not all that is locked for {each.entry.address} {each.entry.version} is covered by its signature"
-        for each in entries
-        if not each.doubt and not each.covered
+        f"Not all that is locked for {entry.entry.address} {entry.entry.version} is covered by its signature"
+        for entry in entries
+        if not entry.doubt and not entry.covered
     )
     if unnamed or partly:
         yield _comment(chain(unnamed, partly))

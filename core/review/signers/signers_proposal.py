@@ -41,12 +41,12 @@ def proposed_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
     nameless: dict[ProviderAddress, None] = {}
     for audit in audits:
         for answer in audit.source_answers:
-            for each in answer.other_signatures:
-                if each.state not in _STATES:
+            for signature in answer.other_signatures:
+                if signature.state not in _STATES:
                     continue
-                if each.signer.name:
-                    seen[each.signer][audit.address] = None
-                elif each.scheme is SignatureScheme.COSIGN_KEY:
+                if signature.signer.name:
+                    seen[signature.signer][audit.address] = None
+                elif signature.scheme is SignatureScheme.COSIGN_KEY:
                     nameless[audit.address] = None
     for signer, addresses in sorted(seen.items()):
         yield _proposal(signer, tuple(sorted({str(each) for each in addresses})))
@@ -77,11 +77,11 @@ def signer_proposal(approvals: Approvals, verdicts: Iterable[DocumentVerdict | N
     Where a signature is not good, or its key does not stand in it, there is nothing to propose.
     """
     parts: list[str] = []
-    for signer in dict.fromkeys(each.signer for each in verdicts if each is not None and _is_unnamed(each)):
+    for signer in dict.fromkeys(verdict.signer for verdict in verdicts if verdict is not None and _is_unnamed(verdict)):
         name = f", under the name {approvals.signer}" if approvals.signer else ""
         settings: list[NamedValue] = [("scheme", str(SignatureScheme.SSHSIG))]
         settings += [("owner", reveal(approvals.signer))] if approvals.signer else []
-        addresses = {each.address.sort_key: str(each.address) for each in approvals.records}
+        addresses = {record.address.sort_key: str(record.address) for record in approvals.records}
         settings.append(("providers", tuple(addresses[key] for key in sorted(addresses)) or ("*/*/*",)))
         introduction = [line.format(path=approvals.path, name=name) for line in _INTRODUCTION]
         block = block_text(SIGNING_KEY, signer, settings).splitlines()

@@ -27,7 +27,7 @@ def _trust(policy: Policy, address: ProviderAddress, fingerprint: str) -> Trust:
     named = policy.keys_for(address)
     if not named:
         return None
-    return next((str(each.rule) for each in named if each.fingerprint == fingerprint), False)
+    return next((str(key.rule) for key in named if key.fingerprint == fingerprint), False)
 
 
 def trust_in_run(reviews: Iterable[Review], use: KeyUse) -> Trust:
@@ -41,12 +41,12 @@ def trust_in_run(reviews: Iterable[Review], use: KeyUse) -> Trust:
 
 def is_distrusted(policy: Policy, use: KeyUse) -> bool:
     """Whether the key signs for a provider for which the policy names others. Being offered for it is not enough."""
-    return any(key_trust(policy, each, use.key.fingerprint) is False for each in _signed_for(use))
+    return any(key_trust(policy, address, use.key.fingerprint) is False for address in _signed_for(use))
 
 
 def is_trusted(policy: Policy, use: KeyUse) -> bool:
     """Whether some rule names the key for a provider that it was offered for."""
-    return any(key_trust(policy, each.address, use.key.fingerprint) for each in use.signings)
+    return any(key_trust(policy, signing.address, use.key.fingerprint) for signing in use.signings)
 
 
 def trust_in_words(trust: Trust) -> str:
@@ -58,7 +58,7 @@ def trust_in_words(trust: Trust) -> str:
 
 def trust_warning(policy: Policy, use: KeyUse) -> str:
     """That the policy names another key for what this one signs: the alarm, which trusting it would silence."""
-    alarming = [each for each in _signed_for(use) if key_trust(policy, each, use.key.fingerprint) is False]
+    alarming = [address for address in _signed_for(use) if key_trust(policy, address, use.key.fingerprint) is False]
     rules = dict.fromkeys(str(key.rule) for address in alarming for key in policy.keys_for(address))
     if not rules:
         return ""
@@ -66,4 +66,4 @@ def trust_warning(policy: Policy, use: KeyUse) -> str:
 
 
 def _signed_for(use: KeyUse) -> tuple[ProviderAddress, ...]:
-    return tuple(each.address for each in use.signings if each.made_here)
+    return tuple(signing.address for signing in use.signings if signing.made_here)

@@ -23,18 +23,21 @@ def is_disowned(hash_: Hash, evidence: Evidence) -> bool:
     if evidence.open_at_mirrors or not evidence.origin_answered:
         return False
     return any(
-        each.complete and each.authenticated and hash_ not in each.hashes for each in _lists_for(hash_, evidence)
+        hash_list.complete and hash_list.authenticated and hash_ not in hash_list.hashes
+        for hash_list in _lists_for(hash_, evidence)
     )
 
 
 def why_disowned(hash_: Hash, evidence: Evidence) -> Reason:
     """The reason that says so, with the documents of the lists and the keys that signed them."""
     lists = tuple(_lists_for(hash_, evidence))
-    count = sum(len(each.hashes) for each in lists)
+    count = sum(len(hash_list.hashes) for hash_list in lists)
     documents = [
-        f"{document.name} sha256 {document.sha256}, {document.url}" for each in lists for document in each.documents
+        f"{document.name} sha256 {document.sha256}, {document.url}"
+        for hash_list in lists
+        for document in hash_list.documents
     ]
-    signers = sorted({f"signed by {signer[-16:]}" for each in lists for signer in each.signers})
+    signers = sorted({f"signed by {signer[-16:]}" for hash_list in lists for signer in hash_list.signers})
     return Reason(
         kind=ReasonKind.NOT_IN_SIGNED_LIST,
         tone=Tone.AGAINST,
@@ -46,4 +49,4 @@ def why_disowned(hash_: Hash, evidence: Evidence) -> Reason:
 
 def _lists_for(hash_: Hash, evidence: Evidence) -> Iterator[HashList]:
     lists = () if evidence.origin is None else evidence.origin.lists
-    return (each for each in lists if each.scheme == hash_.scheme)
+    return (hash_list for hash_list in lists if hash_list.scheme == hash_.scheme)

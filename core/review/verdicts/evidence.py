@@ -111,7 +111,7 @@ class Evidence(Struct, frozen=True, dict=True):
         """The origin's list of `zh` hashes, when it answered with one that can be used."""
         if self.origin is None or not self.origin_answered:
             return None
-        return next((each for each in self.origin.lists if each.scheme == ZH), None)
+        return next((hash_list for hash_list in self.origin.lists if hash_list.scheme == ZH), None)
 
     @cached_property
     def origin_h1s(self) -> Mapping[Platform, frozenset[Hash]]:
@@ -241,8 +241,17 @@ class Evidence(Struct, frozen=True, dict=True):
             for package in answer.packages
             if package.outcome is Outcome.ANSWERED and not package.client_refusal and package.platform in self.platforms
         }
-        signatures = (each for each in self.observations(hash_) if isinstance(each, OtherSignature))
-        return next((each for each in signatures if each.source in installable and self.counts(hash_, each)), None)
+        signatures = (
+            observation for observation in self.observations(hash_) if isinstance(observation, OtherSignature)
+        )
+        return next(
+            (
+                signature
+                for signature in signatures
+                if signature.source in installable and self.counts(hash_, signature)
+            ),
+            None,
+        )
 
     def confirms(self, hash_: Hash) -> bool:
         """Whether some observation of the hash counts."""

@@ -111,7 +111,7 @@ def _open_packages(evidence: Evidence) -> tuple[tuple[Platform, PackageFacts | N
     origin = evidence.before_policy.origin if evidence.origin_answered else None
     deciding = (evidence.vouching_mirrors[:1] or _others(evidence)) if origin is None else (origin,)
     beyond = _beyond_hope(evidence)
-    return tuple(found for each in deciding for found in open_packages(each, beyond))
+    return tuple(found for result in deciding for found in open_packages(result, beyond))
 
 
 def _silent(evidence: Evidence) -> tuple[SourceAnswer, ...]:
@@ -167,7 +167,7 @@ def _hints(answers: Iterable[SourceAnswer | PackageFacts]) -> str:
 def _for_the_list(evidence: Evidence) -> str:
     """What settles a hash that only the origin's list of checksums could settle."""
     failed = [package for _, package in _open_packages(evidence) if package is not None]
-    if hints := _hints(each for each in failed if each.outcome is not Outcome.ANSWERED):
+    if hints := _hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
     if evidence.zh_list is None:
         return "the problems of the source tell why its list cannot be used; ask again when that is mended"
@@ -176,8 +176,8 @@ def _for_the_list(evidence: Evidence) -> str:
 
 def _after_failure(failed: tuple[PackageFacts, ...]) -> str:
     """What settles a hash once every package that is open was asked for."""
-    if hints := _hints(each for each in failed if each.outcome is not Outcome.ANSWERED):
+    if hints := _hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
-    if any(each.outcome is not Outcome.ANSWERED for each in failed):
+    if any(package.outcome is not Outcome.ANSWERED for package in failed):
         return "ask again when the source gives out the package"
     return "a package that the source's own documents stand behind would settle it; ask who runs the source"

@@ -66,7 +66,7 @@ def limited(audit: Audit, policy: Policy, now: datetime) -> Audit:
     if (key := _signer(recorded, policy, audit, now)) is not None:
         signer = f"{key.owner or 'the key'} of {key.rule}"
         return replace(audit, recorded=replace(recorded, signer=signer, doubt=""))
-    pinned = frozenset(each.fingerprint for each in policy.keys_for(audit.address))
+    pinned = frozenset(trusted_key.fingerprint for trusted_key in policy.keys_for(audit.address))
     answers = tuple(_limited(answer, pinned, recorded) for answer in audit.source_answers)
     return replace(audit, source_answers=(*answers, *_left_out(audit, recorded)))
 
@@ -148,14 +148,14 @@ def _unproven(package: PackageFacts) -> PackageFacts:
 
 def _lists(lists: Iterable[HashList], pinned: Collection[str], signed: Collection[str]) -> Iterator[HashList]:
     """Those of which a pinned key has signed every document."""
-    for each in lists:
-        if each.documents and all(document.sha256 in signed for document in each.documents):
-            yield replace(each, signers=each.signers & frozenset(pinned))
+    for hash_list in lists:
+        if hash_list.documents and all(document.sha256 in signed for document in hash_list.documents):
+            yield replace(hash_list, signers=hash_list.signers & frozenset(pinned))
 
 
 def resting_on(recorded: RecordedEvidence, counted: Collection[Observation]) -> Reason:
     """What a verdict rests on that a bundle told, where `counted` are the observations that count."""
-    signed = any(isinstance(each, SignedBy | OtherSignature) for each in counted)
+    signed = any(isinstance(observation, SignedBy | OtherSignature) for observation in counted)
     again = "; its signature was verified again here" if signed else ""
     return Reason(
         kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded on {recorded.when}, by {recorded.maker}{again}"

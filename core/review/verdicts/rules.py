@@ -78,7 +78,9 @@ def _with_record(judgement: Judgement, hash_: Hash, evidence: Evidence) -> Judge
     recorded = evidence.audit.recorded
     if recorded is None:
         return judgement
-    rests = resting_on(recorded, [each for each in evidence.observations(hash_) if evidence.counts(hash_, each)])
+    rests = resting_on(
+        recorded, [observation for observation in evidence.observations(hash_) if evidence.counts(hash_, observation)]
+    )
     return replace(judgement, reasons=(*judgement.reasons, rests))
 
 
@@ -187,7 +189,9 @@ def _objection(hash_: Hash, evidence: Evidence) -> str:
 
 
 def _refusals(hash_: Hash, evidence: Evidence) -> str:
-    return "; ".join(dict.fromkeys(each.refused for each in evidence.observations(hash_) if each.refused))
+    return "; ".join(
+        dict.fromkeys(observation.refused for observation in evidence.observations(hash_) if observation.refused)
+    )
 
 
 def _nobody(hash_: Hash, evidence: Evidence) -> str:

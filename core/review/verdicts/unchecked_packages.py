@@ -80,9 +80,9 @@ def hopeless(audit: Audit) -> frozenset[Platform]:
     for hash_, seen in audit.observations.items():
         if hash_.scheme != ZH:
             continue
-        by_origin = [each for each in seen if isinstance(each, SignedBy | ReportedByRegistry)]
-        platforms = {each.platform for each in by_origin if each.platform is not None}
+        by_origin = [observation for observation in seen if isinstance(observation, SignedBy | ReportedByRegistry)]
+        platforms = {observation.platform for observation in by_origin if observation.platform is not None}
         named |= platforms
-        if any(isinstance(each, SignedBy) and each.vouches for each in by_origin):
+        if any(isinstance(observation, SignedBy) and observation.vouches for observation in by_origin):
             signed |= platforms
     return frozenset(named - signed)

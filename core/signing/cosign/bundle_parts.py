@@ -49,7 +49,7 @@ def bundle_parts(bundle: dict[str, Any]) -> BundleParts:
     entries = material.get("tlogEntries")
     if not entries:
         return BundleParts(certificate=certificate, unproven="it comes with no entry of a log")
-    if not isinstance(entries, list) or not all(isinstance(each, dict) for each in entries):
+    if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
         raise EvidenceError("has log entries that are no objects")
     if len(entries) > 1:
         return BundleParts(certificate=certificate, unsupported="more than one log entry is not looked at")

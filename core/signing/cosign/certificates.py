@@ -32,7 +32,7 @@ def named_signer(der: bytes) -> Signer:
     try:
         certificate = x509.load_der_x509_certificate(der)
         names = _names(certificate)
-        extensions = {each.oid.dotted_string: each.value for each in certificate.extensions}
+        extensions = {extension.oid.dotted_string: extension.value for extension in certificate.extensions}
     except Exception as error:  # whatever hostile DER makes the library raise
         raise EvidenceError("has a certificate that cannot be read") from error
     if len(names) != 1:

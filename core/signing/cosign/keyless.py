@@ -160,7 +160,7 @@ def _proven_time(bundle: Any, parts: BundleParts) -> datetime | None:
     if parts.promised_at is not None:
         return datetime.fromtimestamp(parts.promised_at, tz=UTC)
     stamps = bundle.verification_material.timestamp_verification_data.rfc3161_timestamps
-    times: list[datetime] = [each.tst_info.gen_time for each in stamps]
+    times: list[datetime] = [stamp.tst_info.gen_time for stamp in stamps]
     return times[0] if len(times) == 1 else None
 
 

@@ -75,7 +75,7 @@ class AllowedSigners(Struct, frozen=True, kw_only=True):
 
     def of(self, key: SshKey) -> tuple[AllowedSigner, ...]:
         """The lines of a key, as whomever it signs."""
-        return tuple(each for each in self.signers if each.key.blob == key.blob)
+        return tuple(signer for signer in self.signers if signer.key.blob == key.blob)
 
 
 NO_SIGNERS: Final = AllowedSigners()
@@ -176,8 +176,8 @@ def _options(text: str) -> tuple[dict[str, str], str]:
     """The options that a text begins with, and what follows them."""
     found: dict[str, str] = {}
     last = 0
-    for each in _each_option(text):
-        name, value = each["name"].lower(), each["value"]
+    for match in _each_option(text):
+        name, value = match["name"].lower(), match["value"]
         if name == "cert-authority":
             raise MalformedError("it names an authority for certificates, which are not verified")
         if name not in _WITH_VALUE or value is None:
@@ -185,7 +185,7 @@ def _options(text: str) -> tuple[dict[str, str], str]:
         if name in found:
             raise MalformedError(f"it has the option {name} twice")
         found[name] = re.sub(r"\\(.)", r"\1", value)
-        last = each.end()
+        last = match.end()
     return found, text[last:]
 
 

@@ -90,10 +90,10 @@ class LocalRelease:
         return SourceAnswer(
             source=self.source,
             outcome=Outcome.ANSWERED,
-            observations=tuple(each for examined in known for each in examined.observations),
+            observations=tuple(observation for examined in known for observation in examined.observations),
             packages=tuple(examined.package for examined in known),
             platforms=self.platforms,
-            problems=(*self.problems, *(each for examined in known for each in examined.problems)),
+            problems=(*self.problems, *(problem for examined in known for problem in examined.problems)),
         )
 
 
@@ -183,7 +183,7 @@ def layout_problems(found: LocalProvider, version: Version, base: Path, source: 
         )
     packages = found.of_version(version)
     for platform, used in first_of_each(packages).items():
-        others = [each for each in packages if each.platform == platform and each != used]
+        others = [package for package in packages if package.platform == platform and package != used]
         if others:
             names = ", ".join(f"“{below(base, each.path)}”" for each in others[:_SHOWN])
             told.append(

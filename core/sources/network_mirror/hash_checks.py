@@ -107,9 +107,9 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
             source=source,
         )
     unknown = [
-        _short(each.key)
-        for each in archives
-        if each.hashes and not any(hash_.scheme in PREFERRED_SCHEMES for hash_ in each.hashes)
+        _short(archive.key)
+        for archive in archives
+        if archive.hashes and not any(hash_.scheme in PREFERRED_SCHEMES for hash_ in archive.hashes)
     ]
     if unknown:
         yield Problem(
@@ -119,7 +119,9 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
             hint="the clients refuse these packages; whoever runs the mirror has to write h1:… or zh:…",
             source=source,
         )
-    bare = [_short(each.key) for each in archives if each.platform and not each.hashes and not each.malformed]
+    bare = [
+        _short(archive.key) for archive in archives if archive.platform and not archive.hashes and not archive.malformed
+    ]
     if bare:
         yield Problem(
             code=ProblemCode.MIRROR_OFFERS_NO_HASH,

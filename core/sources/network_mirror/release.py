@@ -165,10 +165,10 @@ class MirrorRelease:
         return SourceAnswer(
             source=self.source,
             outcome=Outcome.ANSWERED,
-            observations=(*self._listed(), *(each for checked in known for each in checked.observations)),
+            observations=(*self._listed(), *(observation for checked in known for observation in checked.observations)),
             packages=tuple(checked.package for checked in known),
             platforms=self.platforms,
-            problems=(*self.problems, *listed, *(each for checked in known for each in checked.problems)),
+            problems=(*self.problems, *listed, *(problem for checked in known for problem in checked.problems)),
         )
 
     def _listed(self) -> Iterator[tuple[Hash, Observation]]:

@@ -114,7 +114,9 @@ class NetworkMirrorSource:
                 return None
             gone = failure.code == ProblemCode.MIRROR_CONTRADICTS_ITSELF
             return Unlisted(failure=f"it has no list of archives for {version}" if gone else failure.message)
-        return Unlisted(platforms=frozenset(each.platform for each in listed.archives if each.platform is not None))
+        return Unlisted(
+            platforms=frozenset(archive.platform for archive in listed.archives if archive.platform is not None)
+        )
 
     async def _fetch(self, document: str, archive: MirrorArchive, on_bytes: Callable[[int], None]) -> Fetched:
         url = archive_url(document, archive.url)

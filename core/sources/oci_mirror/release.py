@@ -163,17 +163,17 @@ class OciRelease:
         """What is known so far, packages in the order of their platforms."""
         looked_at = self._checked.in_order
         known = {**self.packages.read, **self._checked.known}
-        unasked = [each for platform, each in sorted(known.items()) if platform not in self._checked.known]
-        problems = [problem for each in (*looked_at, *unasked) for problem in each.problems]
+        unasked = [manifest for platform, manifest in sorted(known.items()) if platform not in self._checked.known]
+        problems = [problem for manifest in (*looked_at, *unasked) for problem in manifest.problems]
         return SourceAnswer(
             source=self.source,
             outcome=Outcome.ANSWERED,
             observations=(
-                *(told for platform, each in sorted(known.items()) for told in self._listed(platform, each)),
-                *(observation for each in looked_at for observation in each.observations),
+                *(told for platform, manifest in sorted(known.items()) for told in self._listed(platform, manifest)),
+                *(observation for manifest in looked_at for observation in manifest.observations),
                 *self.signatures.over(self.source.id, self.packages.signed_packages),
             ),
-            packages=tuple(each.package for each in looked_at),
+            packages=tuple(manifest.package for manifest in looked_at),
             platforms=self.platforms,
             problems=(*self.problems, *(() if self._tag is None else (self._tag,)), *problems),
             chains=tuple(self._chains(known)),
@@ -199,13 +199,13 @@ class OciRelease:
 
     def _chains(self, known: Mapping[Platform, ExaminedManifest]) -> Iterator[OciChain]:
         shared = replace(self.chain, credentials=self.credentials())
-        reached = [(platform, each) for platform, each in sorted(known.items()) if each.manifest_digest]
-        for platform, each in reached:
+        reached = [(platform, manifest) for platform, manifest in sorted(known.items()) if manifest.manifest_digest]
+        for platform, manifest in reached:
             yield replace(
                 shared,
                 platform=platform,
-                manifest_digest=each.manifest_digest,
-                layer_digests=each.layer_digests,
+                manifest_digest=manifest.manifest_digest,
+                layer_digests=manifest.layer_digests,
             )
         if not reached:
             yield shared

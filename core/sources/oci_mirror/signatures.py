@@ -36,14 +36,14 @@ class SignaturesBeside(Struct, frozen=True, kw_only=True):
     @property
     def can_count(self) -> bool:
         """Whether some signature is well-formed, so that it matters to what the document leads."""
-        return any(each.material is not None for each in self.signatures)
+        return any(signature.material is not None for signature in self.signatures)
 
     def over(self, source: str, packages: Iterable[tuple[Platform, Hash]]) -> Iterator[tuple[Hash, Observation]]:
         """What the signatures cover, once it is known to which packages the document leads."""
         for platform, zh in packages:
-            for each in self.signatures:
-                if each.material is not None:
-                    yield zh, OtherSignature(source=source, platform=platform, signature=each)
+            for signature in self.signatures:
+                if signature.material is not None:
+                    yield zh, OtherSignature(source=source, platform=platform, signature=signature)
 
 
 NONE_BESIDE: Final = SignaturesBeside()
@@ -55,7 +55,7 @@ async def signatures_beside(referrers: Referrers, body: bytes, *, name: str) -> 
     document = SignedDocument(kind=SignedKind.OCI_INDEX, digest=str(digest), name=name)
     beside = await referrers.beside(digest, _wanted)
     seen = [_signature(layer, document, body) for layer in beside.layers]
-    distinct = list({_identity(each): each for each in reversed(seen)}.values())[::-1]
+    distinct = list({_identity(signature): signature for signature in reversed(seen)}.values())[::-1]
     gaps = list(beside.gaps)
     if len(distinct) > MAX_SIGNATURES:
         gaps.append(f"there are {len(distinct)} signatures over {document.digest}; the limit is {MAX_SIGNATURES}")

@@ -273,7 +273,7 @@ def _by_zh(entries: Mapping[str, list[str]]) -> ExtraHashes:
         zh, bad_key = _hashes([key])
         contents, bad = _hashes(texts)
         malformed += [*bad_key, *bad]
-        pairs += [(each, contents) for each in zh]
+        pairs += [(hash_, contents) for hash_ in zh]
     return ExtraHashes(by_zh=tuple(pairs), flaw=_malformed(tuple(malformed)))
 
 

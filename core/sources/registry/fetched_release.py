@@ -148,7 +148,9 @@ class FetchedRelease(Struct, kw_only=True):
 
         One that answered and led to a list has said its word: what it claims beside that is in no list.
         """
-        return frozenset(each for each in self.uncovered if not isinstance(self.lists.get(each), SignedSums))
+        return frozenset(
+            platform for platform in self.uncovered if not isinstance(self.lists.get(platform), SignedSums)
+        )
 
     @property
     def complete(self) -> bool:
@@ -157,7 +159,9 @@ class FetchedRelease(Struct, kw_only=True):
         Unsigned claims never make it so: what they name has to be asked, and one platform alone tells nothing.
         """
         told = self.announced is not None or any(len(each.platforms) > 1 for each in self.decisive)
-        return told and bool(self.platforms) and not self.open and not any(each.refused for each in self.documents)
+        return (
+            told and bool(self.platforms) and not self.open and not any(document.refused for document in self.documents)
+        )
 
     @property
     def reports(self) -> RegistryReports:
@@ -180,7 +184,7 @@ class FetchedRelease(Struct, kw_only=True):
     def _sums(self) -> _FromSums:
         """What follows from the lists that are there; derived anew only when another one came."""
         documents, source = self.documents, self.ref.id
-        key = tuple(id(each) for each in documents)
+        key = tuple(id(document) for document in documents)
         if key not in self._from_sums:
             conflicts = conflicting_files(documents)
             self._from_sums.clear()
@@ -238,7 +242,9 @@ class FetchedRelease(Struct, kw_only=True):
 
     def denied(self, platforms: Iterable[Platform]) -> tuple[PackageFacts, ...]:
         """The packages of these platforms of which the registry says that it has none."""
-        return tuple(self._failed(each) for each in platforms if isinstance(self.answers.get(each), NotThereError))
+        return tuple(
+            self._failed(platform) for platform in platforms if isinstance(self.answers.get(platform), NotThereError)
+        )
 
     def source_answer(self) -> SourceAnswer:
         """The answer as far as things are known."""
@@ -305,10 +311,12 @@ class FetchedRelease(Struct, kw_only=True):
         return Cause(code=ProblemCode.PACKAGE_FAILED, source=self.ref.id, stage=Stage.METADATA, subject=subject)
 
     def _signatures(self) -> tuple[DocumentSignature, ...]:
-        return tuple(each.signature for each in self.documents)
+        return tuple(document.signature for document in self.documents)
 
     def _keys(self) -> tuple[KeySeen, ...]:
-        keys = (key for each in self.documents for judgement in each.report.judgements for key in judgement.keys)
+        keys = (
+            key for document in self.documents for judgement in document.report.judgements for key in judgement.keys
+        )
         return select_current_copies(keys)
 
     def _problems(self, received: Sequence[ReceivedPackage]) -> Iterator[Problem]:

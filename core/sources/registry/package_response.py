@@ -90,7 +90,7 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
                 known.append(Version.parse(text))
             except InvalidVersionError:
                 return f"the registry's answer has an invalid protocol version “{text[:80]}”"
-        if not known or any(LOWEST_PROTOCOL <= each.major <= HIGHEST_PROTOCOL for each in known):
+        if not known or any(LOWEST_PROTOCOL <= version.major <= HIGHEST_PROTOCOL for version in known):
             return ""
-        told = ", ".join(f"{each.major}.{each.minor}" for each in known[:8])
+        told = ", ".join(f"{version.major}.{version.minor}" for version in known[:8])
         return f"it speaks provider protocol {told}, and the clients {LOWEST_PROTOCOL} and {HIGHEST_PROTOCOL}"

@@ -55,7 +55,7 @@ def _problems(listed: SignedSums) -> Iterator[_Told]:
 
 
 def _beyond_the_states(listed: SignedSums) -> Iterator[_Told]:
-    weak = sorted(WEAK_DIGESTS & {each.lower() for each in listed.report.digest_algorithms})
+    weak = sorted(WEAK_DIGESTS & {algorithm.lower() for algorithm in listed.report.digest_algorithms})
     if weak:
         yield (
             ProblemCode.SIGNATURE_WEAK_DIGEST,
@@ -157,7 +157,7 @@ def _undecodable_signature(listed: SignedSums, judgement: KeyJudgement, weight: 
 
 
 def _undecodable_keys(listed: SignedSums, judgements: list[KeyJudgement]) -> _Told:
-    places = ", ".join(f"{each.position + 1}" for each in judgements[:_SHOWN])
+    places = ", ".join(f"{judgement.position + 1}" for judgement in judgements[:_SHOWN])
     more = ", …" if len(judgements) > _SHOWN else ""
     detail = f": {judgements[0].detail}" if judgements[0].detail else ""
     stops = listed.conclusion.kind is ConclusionKind.REFUSED

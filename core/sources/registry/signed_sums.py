@@ -77,7 +77,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def signers(self) -> tuple[KeyJudgement, ...]:
         """The judgements that stand behind the document and that the settings do not refuse."""
-        return tuple(each for each in self.report.vouching if not self.enforced_against(each))
+        return tuple(judgement for judgement in self.report.vouching if not self.enforced_against(judgement))
 
     def enforced_against(self, judgement: KeyJudgement) -> str:
         """Why the settings refuse a judgement that would vouch otherwise; empty when they do not."""

@@ -37,7 +37,7 @@ def approvals_at_base(
     Raises GitError when nobody can tell what a revision has.
     """
     base = approvals_of(ground, disk.approvals_place, readings)
-    unreadable = tuple(each for each in base.unreadable if each is not None)
+    unreadable = tuple(error for error in base.unreadable if error is not None)
     settled = settled and not unreadable
     at_base, base_verdict = judged(base.counting, base.signatures[0], policy, now)
     counting, problems = as_wanted(at_base, policy)
@@ -59,14 +59,14 @@ def approvals_at_base(
     own, _ = as_wanted(marked, policy)
     open_to_change = settled and policy.lets_changes_approve
     signed = verdict is not None and verdict.counts and settled
-    taken = own.records if open_to_change else tuple(each for each in own.records if signed and each.signature)
+    taken = own.records if open_to_change else tuple(record for record in own.records if signed and record.signature)
     with_change = _with_those_of_the_change(counting, own, taken, base.withdrawn)
     proposes = not open_to_change and not (signed and _says_all_of(with_change, counting, own))
     if verdict is not None:
         problems += signature_problems(verdict, disk.approvals, policy)
         if signed and len(with_change.records) > len(counting.records):
             problems.append(signed_note(verdict, disk.approvals, ground.base))
-    on_disk = tuple(replace(each, proposed=proposes) for each in file_on_disk(disk, verdict))
+    on_disk = tuple(replace(file, proposed=proposes) for file in file_on_disk(disk, verdict))
     return JudgedApprovals(
         counting=with_change,
         proposed=own if proposes else None,
@@ -87,12 +87,12 @@ def _with_those_of_the_change(
     counting: Approvals, own: Approvals, taken: tuple[Approval, ...], withdrawn: Approvals
 ) -> Approvals:
     """The base's approvals and some of those that the change brings; none that the base withdrew."""
-    gone = {identity_of(each) for each in withdrawn.records}
-    known = {(identity_of(each), each.signature is None) for each in counting.records}
+    gone = {identity_of(record) for record in withdrawn.records}
+    known = {(identity_of(record), record.signature is None) for record in counting.records}
     more = tuple(
-        each
-        for each in taken
-        if identity_of(each) not in gone and (identity_of(each), each.signature is None) not in known
+        approval
+        for approval in taken
+        if identity_of(approval) not in gone and (identity_of(approval), approval.signature is None) not in known
     )
     if not more:
         return counting
@@ -101,10 +101,10 @@ def _with_those_of_the_change(
 
 def _says_all_of(counted: Approvals, before: Approvals, own: Approvals) -> bool:
     """Whether everything that the change's file says counts already, and it takes nothing away."""
-    there = {identity_of(each) for each in own.records}
+    there = {identity_of(record) for record in own.records}
     return (
-        there <= {identity_of(each) for each in counted.records}
-        and {identity_of(each) for each in before.records} <= there
+        there <= {identity_of(record) for record in counted.records}
+        and {identity_of(record) for record in before.records} <= there
     )
 
 
@@ -133,7 +133,7 @@ def _replayed(
 
 
 def _signed_serials(ground: Ground, past: Iterable[Commit], policy: Policy, now: datetime) -> Iterator[int]:
-    for revision in {each.id: each for each in (*ground.revisions, *past)}.values():
+    for revision in {commit.id: commit for commit in (*ground.revisions, *past)}.values():
         try:
             data = ground.repository.plain_file(revision, APPROVALS_FILE)
             approvals = None if data is None else read_approvals(data, path=APPROVALS_FILE)

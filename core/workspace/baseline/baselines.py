@@ -155,7 +155,7 @@ def grounds_of(
             if directory == inner.root or inner.root in directory.parents:
                 break
             revisions = ()
-        kinds = [repository.kind_at(each, inner.root) for each in (*_heads(repository), *revisions)]
+        kinds = [repository.kind_at(commit, inner.root) for commit in (*_heads(repository), *revisions)]
         if not any(kinds) and not _by_link(repository, inner, path):
             break
         chain.append(repository)

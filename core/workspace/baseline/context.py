@@ -81,7 +81,7 @@ def judged_by(
         ),
         policy_files=(
             *policies.files,
-            *(replace(each, proposed=True) for each in (disk.policy_files if policies.differs else ())),
+            *(replace(file, proposed=True) for file in (disk.policy_files if policies.differs else ())),
         ),
         approval_files=approvals.files,
         policy_on_disk=disk.policy,
@@ -137,11 +137,11 @@ def _policies(
 
 
 def _not_judged_by(unreadable: Iterable[InputError], ground: Ground) -> Iterator[Problem]:
-    for each in unreadable:
+    for error in unreadable:
         yield Problem(
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
             severity=Severity.WARNING,
-            message=f"nothing is judged by what {ground.base} has here, and what it asks for is not known: {each}",
+            message=f"nothing is judged by what {ground.base} has here, and what it asks for is not known: {error}",
             hint="repair it in a change of its own, which can end with nothing better than this; whoever may merge it"
             " without a green check looks at it as at a first policy, and every other branch then takes it in",
         )

@@ -48,7 +48,7 @@ class LockedInHistory:
 
     def entries(self, address: ProviderAddress, hashes: Iterable[Hash]) -> Iterator[LockedProvider]:
         """How a provider was locked with any of these hashes; the same entry may come again."""
-        places = (self._holding.get(each.text.encode(), ())[:MAX_HOLDING] for each in hashes)
+        places = (self._holding.get(hash_.text.encode(), ())[:MAX_HOLDING] for hash_ in hashes)
         for place in dict.fromkeys(each for some in places for each in some):
             lock_file = self._at(place)
             entry = None if lock_file is None else lock_file.provider(address)
@@ -110,29 +110,33 @@ def locked_before(
         if _same_version(entry, sides) and not _known(entry, came.get(entry.address, ()), found[entry.address])
     }
     for past in _earlier(ground, lock_file, second_reader) if asked else ():
-        for each in past.providers:
-            if each.address in asked:
-                found[each.address].setdefault(LockedElsewhere.of(each, place))
+        for provider in past.providers:
+            if provider.address in asked:
+                found[provider.address].setdefault(LockedElsewhere.of(provider, place))
     return {address: tuple(ways) for address, ways in found.items() if ways}
 
 
 def _came(entry: LockedProvider, sides: Sequence[BaseSide]) -> frozenset[Hash]:
     """The usable hashes of an entry that it had at no side."""
     held = (side.entry(entry.address) for side in sides)
-    usable = frozenset(each for each in entry.hash_set if each.usable)
-    return usable.difference(*(each.hash_set for each in held if each is not None))
+    usable = frozenset(hash_ for hash_ in entry.hash_set if hash_.usable)
+    return usable.difference(*(provider.hash_set for provider in held if provider is not None))
 
 
 def _changed(entry: LockedProvider, sides: Sequence[BaseSide]) -> frozenset[Hash]:
     """The hashes that came to an entry, and those that went from it while the version stayed."""
     held = (side.entry(entry.address) for side in sides)
-    went = (each.hash_set - entry.hash_set for each in held if each is not None and each.version == entry.version)
+    went = (
+        provider.hash_set - entry.hash_set
+        for provider in held
+        if provider is not None and provider.version == entry.version
+    )
     return _came(entry, sides).union(*went)
 
 
 def _same_version(entry: LockedProvider, sides: Sequence[BaseSide]) -> bool:
     held = (side.entry(entry.address) for side in sides)
-    return any(each is not None and each.version == entry.version for each in held)
+    return any(provider is not None and provider.version == entry.version for provider in held)
 
 
 def _known(entry: LockedProvider, hashes: Iterable[Hash], ways: Iterable[LockedElsewhere]) -> bool:
@@ -148,11 +152,11 @@ def _earlier(ground: Ground, lock_file: LockFile, second_reader: SecondReader) -
         )
     except GitError:
         return
-    for each in past:
+    for revision in past:
         try:
-            data = ground.repository.plain_file(each.revision, each.path)
+            data = ground.repository.plain_file(revision.revision, revision.path)
             if data is not None:
-                name = each.revision.id
+                name = revision.revision.id
                 yield earlier_lock_file(data, second_reader, path=lock_file.path, name=name, client=lock_file.client)
         except GitError:
             continue

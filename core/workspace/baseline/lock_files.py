@@ -65,7 +65,7 @@ class KnownSides(Struct, frozen=True):
         """
         found = (self._file(ground.repository, revision, lock_file) for _, revision in ground.sides)
         named = (client_named_in(each.data) for each in found if isinstance(each, FileAtRevision))
-        return next((each for each in named if each is not None), None)
+        return next((client for client in named if client is not None), None)
 
     def _side(
         self, repository: Repository, lock_file: LockFile, revision: Commit, second_reader: SecondReader, *, name: str

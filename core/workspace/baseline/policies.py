@@ -96,9 +96,9 @@ def governing(grounds: Sequence[Ground], lock_file: LockFile) -> Governing:
                     files.append(None)
                     unreadable[error.message] = base_only(error)
             here.add(None if files[0] is None else files[0].place)
-            for each in files:
-                if each is not None:
-                    found.setdefault(each.place, each)
+            for file in files:
+                if file is not None:
+                    found.setdefault(file.place, file)
     if len(grounds) > 1 and len(here) > 1:
         here.discard(None)  # one of the repositories has one for it
     return Governing(files=tuple(found.values()), at_its_place=frozenset(here), unreadable=tuple(unreadable.values()))
@@ -203,8 +203,8 @@ def approvals_of(ground: Ground, on_disk: tuple[Path, bytes] | None, readings: R
     """
     read = [_approvals_at(ground, revision, on_disk, readings) for revision in ground.revisions]
     counting, left = read[0][1], read[-1][1]
-    kept = {identity_of(each) for each in counting.records}
-    withdrawn = tuple(each for each in left.records if identity_of(each) not in kept)
+    kept = {identity_of(record) for record in counting.records}
+    withdrawn = tuple(record for record in left.records if identity_of(record) not in kept)
     return BaseApprovals(
         counting=counting,
         withdrawn=Approvals(records=withdrawn),

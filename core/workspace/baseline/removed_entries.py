@@ -57,8 +57,8 @@ def about_absence(
     within = repository.root
     required, others = (required_on_disk(folder, within=within, client=each) for each in (client, client.other))
     at = place if place is not None else _place(Path(lock_file.path), sides, repository)
-    had = moved or required.found or any(_had_configuration(repository, each.commit, at) for each in sides)
-    still = any(required.requires(each.address) for each in gone)
+    had = moved or required.found or any(_had_configuration(repository, side.commit, at) for side in sides)
+    still = any(required.requires(provider.address) for provider in gone)
     return tuple(
         absence_problems(
             gone,
@@ -79,26 +79,26 @@ def about_what_is_unknown(
 
     `place` and `moved` are as for `about_absence`. Raises GitError.
     """
-    unread = tuple(each for each in sides if each.unreadable)
+    unread = tuple(side for side in sides if side.unreadable)
     if lock_file.providers or len(unread) < len(sides) or not unread:
         return ()
     folder = Path(lock_file.path).parent
     client = lock_file.client
     required = tuple(required_on_disk(folder, within=repository.root, client=each) for each in (client, client.other))
-    had = moved or any(_had_configuration(repository, each.commit, place) for each in unread)
+    had = moved or any(_had_configuration(repository, side.commit, place) for side in unread)
     problem = unknown_absence_problem(required, base=unread[0].name, had_configuration=had)
     return () if problem is None else (problem,)
 
 
 def _place(path: Path, sides: Iterable[BaseSide], repository: Repository) -> bytes:
-    renamed = next((each.renamed_from for each in sides if each.renamed_from), "")
+    renamed = next((side.renamed_from for side in sides if side.renamed_from), "")
     return os.fsencode(renamed) if renamed else inside(entry_of(path), repository.root) or b""
 
 
 def _had_configuration(repository: Repository, commit: str, place: bytes) -> bool:
     """Whether a lock file's folder had files that say what is required: the clients' own, or a generator's."""
     names = map(os.fsdecode, names_at(repository.git, commit, place.rpartition(b"/")[0]))
-    return any(is_configuration(each) or (each.endswith(".hcl") and each != LOCK_FILE_NAME) for each in names)
+    return any(is_configuration(name) or (name.endswith(".hcl") and name != LOCK_FILE_NAME) for name in names)
 
 
 def _caller(repository: Repository, commit: str, place: bytes) -> str:
@@ -121,7 +121,7 @@ def _caller(repository: Repository, commit: str, place: bytes) -> str:
         except (GitError, UnreadableProblem):
             continue
         beside = posixpath.dirname(path)
-        if any(posixpath.normpath(posixpath.join(beside, each.replace("\\", "/"))) == folder for each in module.calls):
+        if any(posixpath.normpath(posixpath.join(beside, call.replace("\\", "/"))) == folder for call in module.calls):
             return path
     return ""
 

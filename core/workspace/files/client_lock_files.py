@@ -46,7 +46,7 @@ def as_client_reads(
     by = user or Client.OPENTOFU
     if lock_file.client is not by:
         lock_file = parse(lock_file.data, path=lock_file.path, second_reader=second_reader, client=by)
-    already = bool(lock_file.moved) or any(each.read_as is not None for each in lock_file.providers)
+    already = bool(lock_file.moved) or any(provider.read_as is not None for provider in lock_file.providers)
     if user is not Client.OPENTOFU:
         return as_it_stands(lock_file) if already else lock_file
     needs = _Needs(required or _beside(lock_file))

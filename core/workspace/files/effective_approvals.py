@@ -48,7 +48,7 @@ def as_wanted(approvals: Approvals, policy: Policy) -> tuple[Approvals, list[Pro
     """The records that count by themselves: where one of the policies wants them signed, those that are."""
     if not any(each.approvals_signed for each in policy.each):
         return approvals, []
-    signed = tuple(each for each in approvals.records if each.signature is not None)
+    signed = tuple(record for record in approvals.records if record.signature is not None)
     ignored = len(approvals.records) - len(signed)
     problems: list[Problem] = []
     if ignored:

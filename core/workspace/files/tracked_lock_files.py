@@ -121,20 +121,20 @@ class _Search:
     def _kept(self, found: Iterable[FoundLockFile]) -> Collection[Path]:
         by_repository: defaultdict[Path | None, list[FoundLockFile]] = defaultdict(list)
         around = folder_with_git(self._top)
-        for each in found:
-            by_repository[each.repository or around].append(each)
+        for file in found:
+            by_repository[file.repository or around].append(file)
         kept: set[Path] = set()
         for folder, files in by_repository.items():
             tracking = self._tracking(folder)
             if tracking is None:
-                kept |= {each.path for each in files}
+                kept |= {file.path for file in files}
                 continue
-            ours = {each.path for each in files if tracking.place(each.path) in tracking.listed}
-            in_caches = [each for each in files if each.cache and each.path not in ours]
-            for each in in_caches:
-                what = f"below {each.cache} that git does not track"
+            ours = {file.path for file in files if tracking.place(file.path) in tracking.listed}
+            in_caches = [file for file in files if file.cache and file.path not in ours]
+            for file in in_caches:
+                what = f"below {file.cache} that git does not track"
                 self._count(1, f"lock file {what} was left out", f"lock files {what} were left out")
-            rest = {each.path for each in files if not each.cache} - ours
+            rest = {file.path for file in files if not file.cache} - ours
             ignored = self._ignored(tracking.repository, rest)
             self._count(len(ignored), "lock file that git ignores was left out", _IGNORED)
             kept |= ours | (rest - ignored)

@@ -76,7 +76,7 @@ def test_every_report_has_the_path_of_a_lock_file_that_was_deleted(checkout: Che
     assert f"2 providers are locked at main and not here: {both}, and the configuration still requires them" in text
     assert f"`{INFRA}`" in checkout.check("-r", form="markdown").out
     results = json.loads(checkout.check("-r", form="sarif").out)["runs"][0]["results"]
-    (loud,) = (each for each in results if each["ruleId"] == "entry-removed")
+    (loud,) = (result for result in results if result["ruleId"] == "entry-removed")
     assert loud["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] == INFRA
     (suite,) = ET.fromstring(checkout.check("-r", form="junit").out).iter("testsuite")
     assert (suite.get("name"), suite.get("failures")) == (INFRA, "1")
@@ -192,7 +192,7 @@ def test_a_sparse_checkout_is_no_deletion_unless_what_is_tracked_differs(checkou
 
 def test_what_git_tracks_is_looked_at_in_caches_and_the_rest_is_counted(checkout: Checkout) -> None:
     caches = ("infra/.terraform/modules/a", "infra/.terraform/modules/b", "infra/.terragrunt-cache/c")
-    checkout.write({f"{each}/{LOCK}": locked("one") for each in caches})
+    checkout.write({f"{cache}/{LOCK}": locked("one") for cache in caches})
     checkout.git("add", "--force", f"{caches[0]}/{LOCK}", f"{caches[2]}/{LOCK}")
     checkout.write({f"scratch/{LOCK}": locked("one"), ".gitignore": "scratch/\n"})
     (checkout.folder.parent / "elsewhere").mkdir()

@@ -64,8 +64,8 @@ def test_hashes_that_the_bases_history_has_for_another_version_are_an_error_offl
     scene: Scene, parties: Parties, commit: Commit
 ) -> None:
     old, now = parties.release("widget"), parties.release("widget", version="1.1.0")
-    for each in (old, now):
-        scene.lock(entry(each))
+    for release in (old, now):
+        scene.lock(entry(release))
         commit()
     wrong = replace(entry(old), version="1.2.0")
     scene.lock(wrong)
@@ -85,8 +85,8 @@ def test_hashes_that_the_bases_history_has_for_another_version_are_an_error_offl
 def test_an_entry_with_another_versions_hashes_can_be_mended(scene: Scene, parties: Parties, commit: Commit) -> None:
     old, new = parties.release("widget"), parties.release("widget", version="1.1.0")
     scene.serve(old, new)
-    for each in (entry(old), replace(entry(old), version="1.1.0")):
-        scene.lock(each)
+    for lock_entry in (entry(old), replace(entry(old), version="1.1.0")):
+        scene.lock(lock_entry)
         commit()
     scene.lock(entry(new))
     for words, expected in ((BASE, 0), ((*BASE, "--offline"), 3)):
@@ -177,7 +177,7 @@ def test_a_hash_that_is_planted_in_two_entries_belongs_to_neither(scene: Scene, 
     widget, gadget = parties.release("widget"), parties.release("gadget")
     scene.serve(widget, gadget)
     planted = [text for package in packages("widget", build="theirs").values() for text in package.hashes]
-    scene.lock(*(entry(each, *planted) for each in (widget, gadget)))
+    scene.lock(*(entry(release, *planted) for release in (widget, gadget)))
     done = scene.check(*BOTH, expected=1)
     for name in ("widget", "gadget"):
         assert not any("belongs" in text for row in done.provider(name)["hashes"] for text in row["reasons"])

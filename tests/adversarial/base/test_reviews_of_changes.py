@@ -39,7 +39,7 @@ def test_a_lock_file_that_could_not_be_read_at_the_base_is_reviewed_as_a_whole_a
         assert "the lock file cannot be read at" in told or "nothing is compared with the lock file at" in told, form
         assert not any(each in told for each in ("there is no lock file", "nothing changed", "Unchanged")), told
     planted = packages("widget", build="theirs")["linux_amd64"].h1
-    scene.lock(entry(release, *(text for each in release.packages.values() for text in each.hashes), planted))
+    scene.lock(entry(release, *(text for package in release.packages.values() for text in package.hashes), planted))
     assert scene.run("check", ".", "beside", *BASE, "--format", "json").code == 1
     scene.lock(entry(release))
     beside.write_text(broken)

@@ -73,7 +73,7 @@ def test_a_signed_approval_that_comes_with_the_change_counts_and_every_report_sa
     assert told["approvals-signed"]["severity"] == "note"
     assert "proposed-standards" not in told
     files = done.report["lock_files"][0]["standards"]["approvals"]
-    assert [(each["proposed"], each["signature"]["counts"]) for each in files] == [(False, True)] * 2
+    assert [(file["proposed"], file["signature"]["counts"]) for file in files] == [(False, True)] * 2
     for form in ("text", "markdown", "sarif"):
         out = forge.check(form=form).out
         assert out.count(ADA.fingerprint) >= 2, form
@@ -262,7 +262,9 @@ def test_a_policy_may_want_every_hash_signed_by_an_administrator(scene: Scene, p
     assert done.code == 0, done.told
     linux = forge.release.packages["linux_amd64"].hashes
     of_linux = approving('", "'.join(linux)).replace("  reason", '  platform = "darwin_arm64"\n  reason')
-    forge.commit(signed(document(approving('", "'.join(each for each in hashes if each not in linux)) + of_linux, 7)))
+    forge.commit(
+        signed(document(approving('", "'.join(hash_ for hash_ in hashes if hash_ not in linux)) + of_linux, 7))
+    )
     assert "signature-required" in forge.check().codes("widget"), "a record for another platform than the hash's"
 
 

@@ -22,7 +22,7 @@ CHUNKED = ("Transfer-Encoding", "chunked")
 
 
 def encoded(*encodings: str) -> tuple[tuple[str, str], ...]:
-    return tuple(("Content-Encoding", each) for each in encodings)
+    return tuple(("Content-Encoding", encoding) for encoding in encodings)
 
 
 def with_headers(*headers: tuple[str, str]) -> Callable[[bytes], Response]:
@@ -63,8 +63,8 @@ def configuration(scene: Scene) -> Path:
         return answer
 
     releases = [Release(address=f"{HOST}/acme/{name}", version="1.0.0", packages=packages(name)) for name in forms]
-    scene.serve(*releases, at_mirror=[mirrored(each) for each in releases], through=answering)
-    scene.lock(*(entry(each, *each.packages["linux_amd64"].hashes) for each in releases))
+    scene.serve(*releases, at_mirror=[mirrored(release) for release in releases], through=answering)
+    scene.lock(*(entry(release, *release.packages["linux_amd64"].hashes) for release in releases))
     configuration = scene.folder.parent / "mirror.tfrc"
     configuration.write_text(installation("network_mirror", MIRROR))
     scene.environment["TF_CLI_CONFIG_FILE"] = str(configuration)

@@ -153,7 +153,10 @@ def test_unsigned_claims_never_extend_a_signed_list_whatever_their_platform_answ
 ) -> None:
     made = unsigned("widget", host=host) if host else unsigned("widget")
     release = parties.sign(made)
-    claimed = {p: {"hashes": list(each.hashes), "package_size": len(each.archive)} for p, each in made.packages.items()}
+    claimed = {
+        p: {"hashes": list(package.hashes), "package_size": len(package.archive)}
+        for p, package in made.packages.items()
+    }
     claimed["plan9_amd64"] = {"hashes": list(PLANTED.hashes), "package_size": len(PLANTED.archive)}
     changed = {
         release.metadata_path(platform): Response.of_json(release.metadata(platform) | {"packages": claimed})

@@ -56,7 +56,9 @@ def test_a_lock_file_that_is_refused_leaves_nothing_in_memory(tmp_path: Path) ->
     try:
         for _ in range(3):
             assert lock_files.load(str(path), SECOND_READER).lock_file is None
-        assert not [each for each in gc.get_objects() if isinstance(each, LockScanner)], "it holds all that was read"
+        assert not [scanner for scanner in gc.get_objects() if isinstance(scanner, LockScanner)], (
+            "it holds all that was read"
+        )
     finally:
         gc.enable()
 

@@ -68,12 +68,12 @@ def three(key_maker: KeyMaker) -> ThreeProviders:
 def lock_file_of(three: ThreeProviders, *planted: str, names: tuple[str, ...] = ("one", "two", "three")) -> str:
     entries = [
         LockEntry(
-            address=each.address,
-            version=each.version,
-            hashes=(each.packages["linux_amd64"].h1, *(p.zh for p in each.packages.values()), *planted),
+            address=release.address,
+            version=release.version,
+            hashes=(release.packages["linux_amd64"].h1, *(p.zh for p in release.packages.values()), *planted),
         )
-        for each in three.releases
-        if each.name in names
+        for release in three.releases
+        if release.name in names
     ]
     return lock_text(entries)
 
@@ -155,7 +155,7 @@ def test_an_audit_and_one_from_its_bundle_are_equal_but_for_age(
     for report in (text_report(again), markdown_report(again)):
         assert "3 days ago" in report
     # Of this machine it holds nothing.
-    assert not any(str(each).encode() in data for each in (Path.home(), Path.cwd(), tmp_path, demo_world.folder))
+    assert not any(str(path).encode() in data for path in (Path.home(), Path.cwd(), tmp_path, demo_world.folder))
     # Nobody vouches for it: nothing is confirmed that a key of the policy has not signed, and nothing is objected to.
     alone = case.answered(data)
     assert confirmed(alone) <= confirmed(live)
@@ -181,7 +181,7 @@ def test_of_evidence_that_nobody_vouches_for_only_what_a_pinned_key_signed_count
     (release,) = (each for each in three.releases if each.name == "one")
     told = {name.split()[1]: verdict for name, verdict in verdicts(alone).items()}
     packages = release.packages
-    assert {told[each.zh] for each in packages.values()} == {Verdict.CONFIRMED}
+    assert {told[package.zh] for package in packages.values()} == {Verdict.CONFIRMED}
     assert told[packages["linux_amd64"].h1] is Verdict.UNCHECKED
     assert told[PLANTED_ZH] is Verdict.DISOWNED  # the list is complete and signed by the key
     assert live.exit_code is ExitCode.FINDINGS
@@ -282,7 +282,7 @@ def test_a_forged_registry_and_forged_facts_confirm_nothing(three: ThreeProvider
     honest = Case.of([loaded_of(text, policy_of(three))], WorldTransport(three.world()), ORIGIN)
     _, data = honest.recorded()
     told = confirmed(honest.answered(resealed(read_bundle(data, "evidence.tar"), facts)))
-    assert {each.split()[1] for each in told} == {each.zh for each in release.packages.values()}
+    assert {each.split()[1] for each in told} == {package.zh for package in release.packages.values()}
 
 
 def test_a_key_of_the_policy_vouches_for_its_providers_alone(three: ThreeProviders) -> None:

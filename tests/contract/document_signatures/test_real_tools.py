@@ -95,10 +95,10 @@ def test_a_line_lets_sign_whom_ssh_keygen_lets(tmp_path: Path, principals: str, 
     now = datetime.strptime(at, "%Y%m%d%H%M%SZ").replace(tzinfo=UTC) if at else None
     found = read_allowed_signers(line.encode(), path="allowed").of(read_key(signer.blob))
     ours = any(
-        each.names("ada@example.test")
-        and (not each.namespaces or each.serves(NAMESPACE))
-        and (now is None or not (each.begins_later(now) or each.has_ended(now)))
-        for each in found
+        allowed_signer.names("ada@example.test")
+        and (not allowed_signer.namespaces or allowed_signer.serves(NAMESPACE))
+        and (now is None or not (allowed_signer.begins_later(now) or allowed_signer.has_ended(now)))
+        for allowed_signer in found
     )
     assert ours is theirs
 

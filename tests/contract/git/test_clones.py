@@ -43,9 +43,9 @@ def bare(work: Work, folder: Path) -> Path:
 
 def hashes(state: CommittedState) -> dict[str, list[str]]:
     return {
-        each.path: [str(locked.hash) for locked in each.loaded.lock_file.providers[0].hashes]
-        for each in state.files
-        if each.loaded.lock_file is not None
+        file.path: [str(locked.hash) for locked in file.loaded.lock_file.providers[0].hashes]
+        for file in state.files
+        if file.loaded.lock_file is not None
     }
 
 
@@ -64,7 +64,7 @@ def test_no_program_of_a_hostile_clone_runs_and_what_is_committed_is_read(home: 
 def test_an_object_that_the_clone_lacks_is_told_for_its_file_alone(home: Home) -> None:
     trap = set_trap(home, url="ssh://git@remote.test/repo.git")
     (state,) = read(home, f"{trap.work.folder}@{trap.commits[0]}", environ=trap.environ)
-    told = {each.path: [problem.message for problem in each.loaded.problems] for each in state.files}
+    told = {file.path: [problem.message for problem in file.loaded.problems] for file in state.files}
     assert told[f"old/{LOCK}"] == []
     assert "does not hold the objects" in told[trap.lost][0]
     assert trap.marks() == set()
@@ -84,7 +84,7 @@ def test_what_is_no_repository_is_refused_and_one_without_a_commit_has_no_revisi
         open_clone(home.folder / "plain", home.environ)
     home.init("empty")
     (state,) = read(home, "empty")
-    assert [each.code for each in state.problems] == ["revision-unknown"]
+    assert [problem.code for problem in state.problems] == ["revision-unknown"]
 
 
 def test_a_tag_that_is_called_head_is_not_what_the_clone_stands_on(home: Home, work: Work) -> None:
@@ -98,7 +98,7 @@ def test_a_tag_that_is_called_head_is_not_what_the_clone_stands_on(home: Home, w
     git("update-ref", "refs/tags/refs/heads/gone", planted)
     assert git("rev-parse", "HEAD") == planted
     (state,) = read(home, "mirror.git")
-    assert (state.commit, [each.code for each in state.problems]) == ("", ["revision-unknown"])
+    assert (state.commit, [problem.code for problem in state.problems]) == ("", ["revision-unknown"])
     assert "refs/heads/gone, which is not there" in state.problems[0].message
 
 
@@ -147,7 +147,7 @@ def test_links_in_a_tree_are_followed_within_it_and_never_out_of_it(home: Home, 
     (home.folder / LOCK).write_bytes(lock_text("h1:outside"))
     (state,) = read(home, "repo")
     assert hashes(state) == {f"inside/{LOCK}": ["h1:common"], f"common/{LOCK}": ["h1:common"]}
-    unread = {each.path: each.loaded.problems[0].message for each in state.files if each.loaded.lock_file is None}
+    unread = {file.path: file.loaded.problems[0].message for file in state.files if file.loaded.lock_file is None}
     assert {path for path, told in unread.items() if "leads out of the repository" in told} == {
         f"outside/{LOCK}",
         f"above/{LOCK}",
@@ -163,7 +163,7 @@ def test_a_submodule_is_told_and_not_looked_into(home: Home, work: Work) -> None
     work.commit()
     (state,) = read(home, "repo")
     assert hashes(state) == {LOCK: ["h1:outer"]}
-    assert [each.code for each in state.problems] == ["submodule-not-looked-at"]
+    assert [problem.code for problem in state.problems] == ["submodule-not-looked-at"]
 
 
 RECORD = """\
@@ -201,4 +201,4 @@ def test_the_committed_signature_decides_where_a_clones_policy_wants_approvals_s
         (file,) = state.files
         standards = file.loaded.standards
         assert len(standards.approvals.records) == counted
-        assert [each.code for each in standards.problems] == told
+        assert [problem.code for problem in standards.problems] == told

@@ -78,7 +78,7 @@ def test_any_name_is_taken_literally(work: Work) -> None:
         assert found.path == place
         assert found.data == place.removeprefix("deep/").encode("utf-8", "surrogateescape")
         past = repository.recent_revisions(work.folder / place)
-        assert [(each.revision.id, each.path) for each in past] == [(head.id, place)]
+        assert [(revision.revision.id, revision.path) for revision in past] == [(head.id, place)]
 
 
 def test_bytes_are_raw_whatever_the_attributes_convert(work: Work) -> None:
@@ -121,7 +121,7 @@ def test_a_clone_of_depth_one_reads_its_one_commit(home: Home, work: Work) -> No
     clone = home.clone(work.folder, "clone", "--depth=1")
     assert clone.data_at("HEAD") == lock_text("h1:two")
     past = clone.repository().recent_revisions(clone.folder / LOCK)
-    assert [each.revision.id for each in past] == [id_]
+    assert [revision.revision.id for revision in past] == [id_]
 
 
 def test_what_a_partial_clone_lacks_is_said_and_the_hint_helps(home: Home, work: Work) -> None:

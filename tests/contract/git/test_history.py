@@ -12,7 +12,7 @@ TEN = tuple(f"zh:{number:064x}" for number in range(10))
 
 def subjects(work: Work, path: str = LOCK, *, limit: int = 50, now: bytes | None = None) -> list[tuple[str, str]]:
     past = work.repository().recent_revisions(work.folder / path, limit=limit, now=now)
-    return [(each.revision.subject, each.path) for each in past]
+    return [(revision.revision.subject, revision.path) for revision in past]
 
 
 def test_only_commits_that_changed_the_file_are_offered_newest_first(work: Work) -> None:
@@ -41,11 +41,11 @@ def test_the_history_goes_on_under_every_earlier_path(work: Work) -> None:
     expected = [(f"{what} {number}", paths[number]) for number in (2, 1, 0) for what in ("Changed", "At")]
     assert subjects(work, paths[2]) == expected
     repository = work.repository()
-    for each in repository.recent_revisions(work.folder / paths[2]):
-        assert repository.file_at(each.revision, repository.root / each.path) is not None
+    for revision in repository.recent_revisions(work.folder / paths[2]):
+        assert repository.file_at(revision.revision, repository.root / revision.path) is not None
     assert subjects(work, paths[2], limit=3) == expected[:3]
     limited = work.repository(limits=GitLimits(renames=2)).recent_revisions(work.folder / paths[2])
-    assert [each.path for each in limited] == [path for path in (paths[2], paths[1]) for _ in range(2)]
+    assert [revision.path for revision in limited] == [path for path in (paths[2], paths[1]) for _ in range(2)]
 
 
 def test_a_rename_that_is_not_committed_is_followed_too(work: Work) -> None:
@@ -151,7 +151,10 @@ def test_the_default_branch_and_the_upstream_are_suggested(home: Home, work: Wor
     clone.git("checkout", "--quiet", "-b", "feature")
     feature = clone.commit("Feature")
     clone.git("push", "--quiet", "--set-upstream", "origin", "feature")
-    offered = [(each.revision.name, each.revision.id, each.reason) for each in clone.repository().suggestions()]
+    offered = [
+        (suggestion.revision.name, suggestion.revision.id, suggestion.reason)
+        for suggestion in clone.repository().suggestions()
+    ]
     assert offered == [
         ("origin/main", main, "the default branch"),
         ("origin/feature", feature, "the upstream of the current branch"),
@@ -161,7 +164,7 @@ def test_the_default_branch_and_the_upstream_are_suggested(home: Home, work: Wor
 def test_a_branch_is_suggested_once_and_one_that_is_gone_not_at_all(home: Home, work: Work) -> None:
     work.commit("Main")
     clone = home.clone(work.folder, "clone")
-    assert [each.revision.name for each in clone.repository().suggestions()] == ["origin/main"]
+    assert [suggestion.revision.name for suggestion in clone.repository().suggestions()] == ["origin/main"]
     clone.git("update-ref", "-d", "refs/remotes/origin/main")
     assert clone.repository().suggestions() == ()
 
@@ -173,4 +176,4 @@ def test_without_a_remote_the_local_default_branch_is_suggested(work: Work, deta
     assert work.repository().suggestions() == ()
     work.git("checkout", "--quiet", *(["--detach"] if detached else ["-b", "feature"]))
     work.commit("Feature")
-    assert [each.revision.name for each in work.repository().suggestions()] == ["main"]
+    assert [suggestion.revision.name for suggestion in work.repository().suggestions()] == ["main"]

@@ -89,7 +89,7 @@ def test_a_command_that_would_verify_signatures_runs_nothing(trap: Trap) -> None
 
 def test_reading_files_runs_nothing(trap: Trap) -> None:
     repository = opened(trap)
-    first, second, signed = (repository.resolve(each) for each in trap.commits)
+    first, second, signed = (repository.resolve(commit) for commit in trap.commits)
     path = trap.work.folder / LOCK
     for revision in (second, signed):
         found = repository.file_at(revision, path, now=lock_text("h1:now"))
@@ -172,9 +172,9 @@ def test_the_picker_the_sides_the_standards_and_the_identity_run_nothing(trap: T
     repository = opened(trap)
     path = trap.work.folder / LOCK
     past = repository.recent_revisions(path, now=lock_text("h1:now"))
-    assert [(each.revision.subject, each.path) for each in past] == [("Two", LOCK), ("One", f"old/{LOCK}")]
-    assert [each.revision.name for each in repository.suggestions()] == ["origin/main"]
-    assert [each.revision.id for each in repository.sides()] == [trap.signed, trap.commits[0]]
+    assert [(revision.revision.subject, revision.path) for revision in past] == [("Two", LOCK), ("One", f"old/{LOCK}")]
+    assert [suggestion.revision.name for suggestion in repository.suggestions()] == ["origin/main"]
+    assert [side.revision.id for side in repository.sides()] == [trap.signed, trap.commits[0]]
     head = repository.resolve("HEAD")
     assert repository.nearest_file(head, LOCK.encode(), "main.tf") is not None
     assert repository.plain_file(head, "nowhere") is None
@@ -212,8 +212,8 @@ def test_reading_writes_nothing(trap: Trap) -> None:
     before = state(trap.work.folder)
     repository = opened(trap)
     path = trap.work.folder / LOCK
-    for each in repository.recent_revisions(path):
-        repository.file_at(each.revision, path, now=lock_text())
+    for revision in repository.recent_revisions(path):
+        repository.file_at(revision.revision, path, now=lock_text())
     repository.sides()
     repository.suggestions()
     assert state(trap.work.folder) == before

@@ -133,7 +133,7 @@ def test_a_new_link_to_an_old_file_is_compared_with_that_file(work: Work) -> Non
     assert found is not None
     assert (found.path, found.linked_to) == (f"live/{LOCK}", f"common/{LOCK}")
     past = repository.recent_revisions(work.folder / "live" / LOCK)
-    assert [each.revision.id for each in past] == [repository.resolve("HEAD").id]
+    assert [revision.revision.id for revision in past] == [repository.resolve("HEAD").id]
 
 
 def test_a_folder_that_was_a_link_at_the_revision_is_followed(work: Work) -> None:

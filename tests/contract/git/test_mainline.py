@@ -16,7 +16,7 @@ def states(
     asked = repository or work.repository()
     start = asked.commit_at("HEAD")
     past = asked.earlier_states(work.folder / path, limit=limit, now=now, start=start)
-    return [(each.revision.subject, each.path) for each in past]
+    return [(revision.revision.subject, revision.path) for revision in past]
 
 
 def locked(work: Work, path: str, *hashes: str, subject: str) -> None:

@@ -86,7 +86,7 @@ def test_one_commit_is_fetched_and_nothing_else_with_the_bytes_of_a_clone(elsewh
         "linked.tf": b"# one\r\n",
         "main.tf": b"# one\r\n",
     }
-    assert all(each.content is None for each in tree_in(folder, name="x", contents=False).files.values())
+    assert all(file.content is None for file in tree_in(folder, name="x", contents=False).files.values())
 
 
 def test_a_tree_that_is_too_deep_is_not_checked_out(elsewhere: Elsewhere) -> None:

@@ -21,7 +21,7 @@ def conflict(work: Work) -> tuple[str, str]:
 
 
 def told(work: Work) -> list[tuple[str, str]]:
-    return [(each.revision.id, each.label) for each in work.repository().sides()]
+    return [(side.revision.id, side.label) for side in work.repository().sides()]
 
 
 def test_when_nothing_is_in_progress_there_are_no_sides(work: Work) -> None:
@@ -35,8 +35,8 @@ def test_a_merge_has_this_branch_and_the_one_being_merged(work: Work) -> None:
     work.git("merge", "feature", expected=1)
     assert told(work) == [(ours, "main, this branch"), (theirs, "feature, being merged")]
     repository = work.repository()
-    contents = [repository.file_at(each.revision, work.folder / LOCK) for each in repository.sides()]
-    assert [each.data for each in contents if each] == [lock_text("h1:ours"), lock_text("h1:theirs")]
+    contents = [repository.file_at(side.revision, work.folder / LOCK) for side in repository.sides()]
+    assert [content.data for content in contents if content] == [lock_text("h1:ours"), lock_text("h1:theirs")]
     work.git("merge", "--abort")
     assert told(work) == []
 

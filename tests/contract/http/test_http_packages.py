@@ -124,7 +124,8 @@ def test_every_request_is_told_with_its_host_until_it_has_ended_and_what_arrives
         assert {(event.host, event.stage) for event in sent} == {(world.retries[0].host, Stage.PACKAGE)}
         assert "s3cret" not in str(world.events)
         bytes_of = {
-            number: [(each.received, each.total) for each in world.events if _are_of(each, number)] for number in ended
+            number: [(event.received, event.total) for event in world.events if _are_of(event, number)]
+            for number in ended
         }
         assert bytes_of[1] == []
         assert bytes_of[2][-1] == (HALF, len(PACKAGE))

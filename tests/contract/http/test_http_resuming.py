@@ -42,7 +42,7 @@ async def fetch(world: World, folder: Path, *answers: Answer, expected: Hash | N
 
 
 def ranges(world: World) -> list[tuple[str | None, str | None]]:
-    return [(each.headers.get("range"), each.headers.get("if-range")) for each in world.server.requests]
+    return [(request.headers.get("range"), request.headers.get("if-range")) for request in world.server.requests]
 
 
 @pytest.mark.parametrize("end", [End.CLOSE, End.RESET, End.STALL])
@@ -140,7 +140,7 @@ def test_a_whole_that_nobody_promised_is_fetched_in_one_piece(run: Run, tmp_path
 
 @pytest.mark.parametrize("listed", ["nothing", "zh", "h1"])
 def test_so_is_one_where_only_hashes_beside_it_are_listed(listed: str, run: Run, tmp_path: Path) -> None:
-    h1 = Hash(h1_by_hand({each.raw_name.decode(): each.content for each in plain()}))
+    h1 = Hash(h1_by_hand({entry.raw_name.decode(): entry.content for entry in plain()}))
     promised = {"nothing": frozenset[Hash](), "zh": frozenset({zh(PACKAGE)}), "h1": frozenset({h1})}[listed]
 
     async def scenario(world: World) -> None:

@@ -78,7 +78,7 @@ def test_a_name_is_looked_up_once_for_all_who_wait_and_again_for_who_comes_later
                 await impatient
         finally:
             silent.answer()
-        assert {type(each) for each in await asyncio.gather(*waiting)} == {NoAnswerError}
+        assert {type(error) for error in await asyncio.gather(*waiting)} == {NoAnswerError}
         assert len(silent.asked) == 1
         await world.fails(url, retries=0)
         assert len(silent.asked) == 2

@@ -132,7 +132,7 @@ def test_an_index_of_labelled_images_is_audited_through_a_real_registry(
     assert answer.problems == ()
     assert answer.platforms == frozenset({LINUX, DARWIN})
     assert (h1_of(answer), h1_of(answer, DARWIN)) == (h1(PACKAGE), h1(darwin))
-    chain = next(each for each in answer.chains if each.platform == LINUX)
+    chain = next(oci_chain for oci_chain in answer.chains if oci_chain.platform == LINUX)
     manifest = json.loads(shelf.manifests[chain.manifest_digest][1])
     assert chain.layer_digests == tuple(layer["digest"] for layer in manifest["layers"])
     assert chain.index_digest == shelf.tags["1.2.3"]
@@ -291,7 +291,9 @@ def test_a_layer_whose_bytes_do_not_have_their_digest_gives_no_h1(asking: Asking
     shelf.blobs[layer] = bytes(swapped)
     answer = served(asking, shelf)
     assert answer.observations == ()
-    assert [(each.code, each.severity) for each in answer.problems] == [("image-digest-mismatch", Severity.ERROR)]
+    assert [(problem.code, problem.severity) for problem in answer.problems] == [
+        ("image-digest-mismatch", Severity.ERROR)
+    ]
 
 
 @pytest.mark.parametrize("config", [b"[]", b"<html>"])

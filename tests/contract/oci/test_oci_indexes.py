@@ -130,7 +130,7 @@ def test_both_archives_of_a_manifest_are_shown_and_neither_is_fetched(asking: As
         shelf.manifest(index([entry(target)]), OCI_INDEX, "1.2.3")
 
     answer = served(asking, build)
-    assert listed(answer) == [("linux_amd64", zh(each).text) for each in (LINUX, DARWIN, WINDOWS)]
+    assert listed(answer) == [("linux_amd64", zh(platform).text) for platform in (LINUX, DARWIN, WINDOWS)]
     assert all(seen.refused for _, seen in answer.observations)
     assert asking.asked("/blobs/") == []
 

@@ -107,7 +107,7 @@ def test_a_refused_kind_is_told_at_least_as_helpfully(kind: str, asking: Asking,
 def test_the_chain_names_every_step_of_a_package(asking: Asking, registry: Registry) -> None:
     answer = ask(asking, registry, "right")
     shelf = shelf_of("right")
-    chain = next(each for each in answer.chains if each.platform == LINUX)
+    chain = next(oci_chain for oci_chain in answer.chains if oci_chain.platform == LINUX)
     assert (chain.repository, chain.tag, chain.credentials) == (f"{HOST}/kinds/right", "1.2.3", "anonymous")
     assert chain.index_digest == shelf.tags["1.2.3"]
     described = json.loads(shelf.manifests[chain.index_digest][1])["manifests"]

@@ -141,10 +141,10 @@ def test_the_mirror_and_a_folder_of_the_same_packages_give_the_same_hashes(askin
     through_registry = asking.ask(TEMPLATE, platforms=EVERY)
     through_folder = ask_folder(WORLD / "fs-packed", PLAIN, platforms=EVERY)
     for platform in EVERY:
-        one, other = through_registry.package(platform), through_folder.package(platform)
-        assert one is not None
+        package, other = through_registry.package(platform), through_folder.package(platform)
+        assert package is not None
         assert other is not None
-        assert (one.zh, one.h1_archive, one.h1_directory, one.size) == (
+        assert (package.zh, package.h1_archive, package.h1_directory, package.size) == (
             other.zh,
             other.h1_archive,
             other.h1_directory,
@@ -228,7 +228,9 @@ def test_a_registry_names_its_repositories_where_it_offers_that(asking: Asking, 
 
     async def work(registries: Registries) -> tuple[tuple[str, ...], list[str]]:
         listed = await list_repositories(registries, HOST)
-        return listed, [str(each) for each in await fitting_repositories(registries, UriTemplate.parse(TEMPLATE))]
+        return listed, [
+            str(repository) for repository in await fitting_repositories(registries, UriTemplate.parse(TEMPLATE))
+        ]
 
     listed, fits = asking.run(work)
     assert REPOSITORY in listed

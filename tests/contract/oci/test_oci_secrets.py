@@ -111,9 +111,9 @@ def test_a_way_back_from_another_host_carries_no_credentials(asking: Asking, par
 
     asking.server.serve(respond)
     assert hashed(asking.ask(credentials=known()))
-    returned = [each for each in asking.server.journal.requests if each.path.startswith("/back")]
+    returned = [request for request in asking.server.journal.requests if request.path.startswith("/back")]
     assert returned
-    assert {each.authorization for each in returned} == {None}
+    assert {request.authorization for request in returned} == {None}
     assert asking.secrets_at()[ELSEWHERE] == set()
 
 

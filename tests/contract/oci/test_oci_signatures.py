@@ -56,7 +56,7 @@ def asked(asking: Asking, respond: Respond) -> SourceAnswer:
 
 def states(answer: SourceAnswer, *keys: object) -> list[str]:
     """Fingerprint and state of each signature under a policy that names these keys."""
-    return [f"{each.signer.fingerprint} {each.state}" for each in judged(answer, *keys).other_signatures]
+    return [f"{signature.signer.fingerprint} {signature.state}" for signature in judged(answer, *keys).other_signatures]
 
 
 def judged(answer: SourceAnswer, *keys: object) -> SourceAnswer:
@@ -75,7 +75,7 @@ def test_both_layouts_and_all_places_are_one_list(asking: Asking, signed: Signed
     answer = asked(asking, WithReferrers(signed.scripted.respond, {signed.index["digest"]: [by_stranger]}).respond)
     assert states(answer, P256) == [GOOD, " no known key", f"{fingerprint(STRANGER)} no known key", GOOD]
     assert states(answer, P256, ED25519)[:2] == [GOOD, f"{fingerprint(ED25519)} good"]
-    places = [each.found_at for each in answer.other_signatures]
+    places = [signature.found_at for signature in answer.other_signatures]
     assert places[:2] == [f"the tag sha256-{hexadecimal(signed.index)}.sig"] * 2
     assert places[2].startswith("the registry's list of referrers, manifest sha256:")
     assert places[3].startswith(f"the tag sha256-{hexadecimal(signed.index)}, manifest")
@@ -158,7 +158,7 @@ def test_where_nobody_could_ask_nothing_is_called_unsigned(asking: Asking, signe
     assert "could not be asked" in gap
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
     severities = {
-        bool(keys): [each.severity for each in apply_policy(naming(*keys), audit, NOW).problems]
+        bool(keys): [problem.severity for problem in apply_policy(naming(*keys), audit, NOW).problems]
         for keys in ((), (P256,))
     }
     assert severities == {False: [Severity.NOTE], True: [Severity.WARNING]}
@@ -170,7 +170,7 @@ def test_what_is_found_elsewhere_stays_where_one_place_cannot_be_asked(asking: A
     answer = asked(asking, signed.scripted.respond)
     assert states(answer, P256) == [GOOD]
     audit = Audit(address=PLAIN, version=VERSION, source_answers=(answer,))
-    assert {each.severity for each in apply_policy(naming(P256), audit, NOW).problems} == {Severity.NOTE}
+    assert {problem.severity for problem in apply_policy(naming(P256), audit, NOW).problems} == {Severity.NOTE}
 
 
 def test_nothing_there_is_nothing(asking: Asking, signed: Signed) -> None:
@@ -299,5 +299,5 @@ def test_the_real_registry_keeps_both_layouts_under_tags(asking: Asking, registr
     asking.server.serve(registry.respond)
     answer = asking.ask(f"{HOST}/signed/{{type}}", check=False)
     assert states(answer, P256) == [GOOD, " no known key", GOOD]
-    assert all(each.state is EvidenceState.NO_KNOWN_KEY for each in answer.other_signatures)
+    assert all(signature.state is EvidenceState.NO_KNOWN_KEY for signature in answer.other_signatures)
     assert answer.signature_gaps == ()

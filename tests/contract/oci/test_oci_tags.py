@@ -74,7 +74,7 @@ def test_a_tag_that_was_taken_away_is_a_problem(asking: Asking) -> None:
 
 def test_a_tag_that_could_not_be_asked_for_again_is_told(asking: Asking) -> None:
     answer = moving(asking, lambda: refused(403, "DENIED"))
-    assert [(each.code, each.severity) for each in answer.problems] == [("oci-tag-unread", Severity.WARNING)]
+    assert [(problem.code, problem.severity) for problem in answer.problems] == [("oci-tag-unread", Severity.WARNING)]
     assert any(isinstance(seen, ComputedLocally) and seen.vouches for _, seen in answer.observations)
 
 

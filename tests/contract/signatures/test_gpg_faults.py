@@ -97,7 +97,10 @@ class TestTime:
         verifier = SignatureVerifier(gpg_program, clock=lambda: NOW, folder=homes)
         offered = (armor, armor.replace("\n\n", "\nComment: another text\n\n", 1))
         report = verifier._verify(DOCUMENT, signature, offered, Cancellation(), TwoRuns(AuditLimits()))
-        assert [each.state for each in report.judgements] == [SignatureState.GOOD, SignatureState.UNDECODABLE_KEY]
+        assert [judgement.state for judgement in report.judgements] == [
+            SignatureState.GOOD,
+            SignatureState.UNDECODABLE_KEY,
+        ]
         assert report.judgements[1].detail.startswith("gpg has worked 60 seconds for this release")
 
     def test_key_blocks_are_remembered_up_to_a_size(

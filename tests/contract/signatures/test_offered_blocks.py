@@ -25,7 +25,10 @@ class TestSeveralBlocks:
     ) -> None:
         expired = workshop.make(expires="20251231T000000")
         report = verify_now(verifier, document=document, signature=signature, offered=[workshop.armor(expired), armor])
-        assert [one.state for one in report.judgements] == [SignatureState.UNKNOWN_ISSUER, SignatureState.GOOD]
+        assert [judgement.state for judgement in report.judgements] == [
+            SignatureState.UNKNOWN_ISSUER,
+            SignatureState.GOOD,
+        ]
         assert conclusion(report).key_id == key.key_id
 
     def test_when_an_expired_and_a_valid_key_both_signed_each_is_judged(
@@ -34,7 +37,7 @@ class TestSeveralBlocks:
         expired = workshop.make(expires="20251231T000000")
         both = workshop.sign(expired) + signature
         report = verify_now(verifier, document=document, signature=both, offered=[workshop.armor(expired), armor])
-        assert [one.state for one in report.judgements] == [SignatureState.EXPIRED_KEY, SignatureState.GOOD]
+        assert [judgement.state for judgement in report.judgements] == [SignatureState.EXPIRED_KEY, SignatureState.GOOD]
         assert conclusion(report).key_id == key.key_id
         assert conclusion(report, Client.TERRAFORM).key_id == expired.key_id
 
@@ -42,15 +45,18 @@ class TestSeveralBlocks:
         self, verifier: SignatureVerifier, signature: bytes, armor: str, document: bytes
     ) -> None:
         report = verify_now(verifier, document=document, signature=signature, offered=["garbage", armor])
-        assert [one.state for one in report.judgements] == [SignatureState.UNDECODABLE_KEY, SignatureState.GOOD]
+        assert [judgement.state for judgement in report.judgements] == [
+            SignatureState.UNDECODABLE_KEY,
+            SignatureState.GOOD,
+        ]
         assert conclusion(report).kind is ConclusionKind.REFUSED
-        assert [one.position for one in report.vouching] == [1]
+        assert [judgement.position for judgement in report.vouching] == [1]
 
     def test_the_same_block_twice_is_judged_twice(
         self, verifier: SignatureVerifier, signature: bytes, armor: str, document: bytes
     ) -> None:
         report = verify_now(verifier, document=document, signature=signature, offered=[armor, armor])
-        assert [(one.position, one.state) for one in report.judgements] == [
+        assert [(judgement.position, judgement.state) for judgement in report.judgements] == [
             (0, SignatureState.GOOD),
             (1, SignatureState.GOOD),
         ]
@@ -174,7 +180,10 @@ class TestLimits:
     ) -> None:
         verifier = self.verifier(gpg_program, homes, now, blocks=1)
         report = verify_now(verifier, document=document, signature=signature, offered=[armor, armor])
-        assert [one.state for one in report.judgements] == [SignatureState.GOOD, SignatureState.UNDECODABLE_KEY]
+        assert [judgement.state for judgement in report.judgements] == [
+            SignatureState.GOOD,
+            SignatureState.UNDECODABLE_KEY,
+        ]
 
     def test_only_so_many_blocks_are_remembered(
         self,

@@ -44,7 +44,7 @@ def test_a_key_that_was_read_ahead_is_not_read_again(
         reports = await asyncio.gather(
             *(counted.verify(document=DOCUMENT, signature=signature, offered=[armor]) for _ in range(3))
         )
-        assert {each.judgements[0].state for each in reports} == {SignatureState.GOOD}
+        assert {report.judgements[0].state for report in reports} == {SignatureState.GOOD}
         assert imports(runs) == 1
 
     asyncio.run(scenario())

@@ -160,8 +160,8 @@ class TestSeveralSignatures:
         wrong = workshop.sign(stranger, b"another document\n")
         offered = [armor, workshop.armor(stranger)]
         report = verify_now(verifier, document=document, signature=wrong + signature, offered=offered)
-        assert [one.state for one in report.judgements] == [SignatureState.GOOD, SignatureState.BAD]
-        assert [one.position for one in report.judgements] == [0, 1]
+        assert [judgement.state for judgement in report.judgements] == [SignatureState.GOOD, SignatureState.BAD]
+        assert [judgement.position for judgement in report.judgements] == [0, 1]
 
 
 class TestDigestsAndModes:

@@ -103,7 +103,7 @@ def _refused(observation: object) -> str:
 def test_every_listed_hash_of_every_platform_is_a_claim_with_its_document(mirrors: Mirrors) -> None:
     answer = mirrors.ask(platforms=[])
     claims = [(hash_, seen) for hash_, seen in answer.observations if isinstance(seen, ListedByMirror)]
-    expected = [(hash_, each) for each in (LINUX, DARWIN, WINDOWS) for hash_ in (h1(each), zh(each))]
+    expected = [(hash_, platform) for platform in (LINUX, DARWIN, WINDOWS) for hash_ in (h1(platform), zh(platform))]
     assert [(hash_, seen.platform) for hash_, seen in claims] == expected
     document = claims[0][1].document
     assert document.name == "1.2.3.json"

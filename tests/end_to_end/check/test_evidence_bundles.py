@@ -92,7 +92,7 @@ def test_an_audit_with_credentials_and_one_from_its_bundle_are_equal_and_no_secr
     assert (evidence["vouched"], evidence["signer"]) == (True, "alice@example.test")
     data = desk.bundle.read_bytes()
     secrets = (TOKEN, PASSWORD, basic(), basic().split()[1], USER, "Bearer", str(tmp_path), str(Path.home()))
-    assert [each for each in secrets if each.encode() in data] == []
+    assert [secret for secret in secrets if secret.encode() in data] == []
     verify = ("ssh-keygen", "-Y", "verify", "-f", desk.signers, "-I", "alice@example.test", "-n", "evidence@lockwarden")
     signature = Path(f"{desk.bundle}.sig")
     subprocess.run([*verify, "-s", signature], input=data, check=True, capture_output=True)
@@ -155,7 +155,7 @@ def test_who_vouches_decides_what_counts_and_changed_evidence_is_refused(desk: D
     policy.write_text(f'signing_key "{key}" {{\n  providers = ["*/*/*"]\n}}\n')
     pinned = desk.check("--policy", policy, expected=3)
     hashes = pinned.provider("one")["hashes"]
-    assert {(each["hash"][:2], each["verdict"]) for each in hashes if each["locked"]} == {
+    assert {(hash_["hash"][:2], hash_["verdict"]) for hash_ in hashes if hash_["locked"]} == {
         ("h1", "unchecked"),
         ("zh", "confirmed"),
     }

@@ -69,7 +69,7 @@ class TestOneSwappedHash:
         results = sarif["runs"][0]["results"]
         assert results[0]["ruleId"] == "change-hashes-swapped"
         line = next(n for n, text in enumerate(swapped.lock_file.read_text().splitlines(), 1) if PLANTED in text)
-        planted = next(each for each in results if each["ruleId"] == "unexplained")
+        planted = next(result for result in results if result["ruleId"] == "unexplained")
         assert planted["locations"][0]["physicalLocation"]["region"]["startLine"] == line
         assert wanted["junit"].read_text().startswith("<?xml")
         failure = next(ET.fromstring(wanted["junit"].read_text()).iter("failure"))

@@ -36,9 +36,9 @@ def test_the_proposal_is_printed_and_nothing_is_written(
     policy = policy_of(done.out)
     (key,), (required,) = policy.keys, policy.requirements
     assert (key.fingerprint, key.owner) == (three_providers.key.fingerprint, "Three Providers <three@example.test>")
-    assert [str(each) for each in key.providers] == ["registry.example.test/acme/*"]
+    assert [str(provider) for provider in key.providers] == ["registry.example.test/acme/*"]
     assert required.signed
-    assert {str(each) for each in required.platforms} == {"linux_amd64"}
+    assert {str(platform) for platform in required.platforms} == {"linux_amd64"}
     assert required.hosts == {"registry.example.test"}
     assert f"{day}" in done.out or f"{datetime.now(UTC).date()}" in done.out
     assert sorted(workspace.folder.iterdir()) == before

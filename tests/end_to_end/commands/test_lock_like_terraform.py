@@ -142,7 +142,7 @@ def test_a_file_that_cannot_be_written_is_one_sentence_and_stays(
 def test_a_platform_that_could_not_be_locked_is_told_and_never_ends_well(
     workspace: Workspace, lockwarden: Lockwarden, platforms: list[str], missing: str, hint: str, code: int
 ) -> None:
-    options = [word for each in platforms for word in ("--platform", each)]
+    options = [word for platform in platforms for word in ("--platform", platform)]
     done = lockwarden.run("lock", *options, "--source", "direct", folder=workspace.folder)
     assert done.code == code
     told = [line for line in done.err.splitlines() if "is not locked for" in line]

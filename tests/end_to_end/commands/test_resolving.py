@@ -97,20 +97,20 @@ def test_a_real_merge_is_resolved_to_what_a_fresh_lock_gives(
 def test_broken_markers_are_passed_over_for_what_the_index_has(
     three_providers: ThreeProviders, registry_of_both: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
-    one, two, _ = three_providers.releases
+    release, two, _ = three_providers.releases
     merge = Merge.of(
         tmp_path / "repository",
         lockwarden,
-        text_of(block(one, AMD), block(two, AMD)),
-        text_of(block(one, ARM), block(two, AMD)),
-        text_of(block(one, WINDOWS), block(two, AMD)),
+        text_of(block(release, AMD), block(two, AMD)),
+        text_of(block(release, ARM), block(two, AMD)),
+        text_of(block(release, WINDOWS), block(two, AMD)),
     )
     folder = merge.repository.folder
     torn = merge.lock_file.read_text().replace("=======\n", "")
     merge.lock_file.write_text(torn)
     shown = lockwarden.run("resolve", *ASKED, "--write", folder=folder, expected=0)
     assert "unmerged in git's index" in shown.out
-    assert merge.lock_file.read_text() == text_of(block(one, ARM, WINDOWS), block(two, AMD))
+    assert merge.lock_file.read_text() == text_of(block(release, ARM, WINDOWS), block(two, AMD))
 
     merge.repository.git("add", LOCK)
     merge.lock_file.write_text(torn)
@@ -124,14 +124,14 @@ def test_broken_markers_are_passed_over_for_what_the_index_has(
 @pytest.fixture
 def taking_the_pin_away(three_providers: ThreeProviders, lockwarden: Lockwarden, tmp_path: Path) -> Merge:
     """Ours pins another key than the registry's; theirs takes the pin away, and git merges that without a word."""
-    one, two, _ = three_providers.releases
+    release, two, _ = three_providers.releases
     pinned = f'signing_key "{"A1" * 20}" {{\n  providers = ["registry.example.test/acme/*"]\n}}\n'
     merge = Merge.of(
         tmp_path / "repository",
         lockwarden,
-        text_of(block(one, AMD), block(two, AMD)),
-        text_of(block(one, ARM), block(two, AMD)),
-        text_of(block(one, WINDOWS), block(two, AMD)),
+        text_of(block(release, AMD), block(two, AMD)),
+        text_of(block(release, ARM), block(two, AMD)),
+        text_of(block(release, WINDOWS), block(two, AMD)),
         beside=(
             {POLICY: pinned, CONFIGURATION: "provider_installation {\n  direct {}\n}\n"},
             {
@@ -167,7 +167,7 @@ def test_a_branch_that_is_merged_configures_no_source_that_the_screen_asks_of_it
         terminal.wait_for(b"nothing is confirmed", seconds=PATIENCE)
         terminal.press(b"qq")
         terminal.process.wait(timeout=PATIENCE)
-    assert "/v1/providers/acme/one/versions" in {each.path for each in registry_of_both.journal.requests}
+    assert "/v1/providers/acme/one/versions" in {request.path for request in registry_of_both.journal.requests}
     assert merge.lock_file.read_bytes() == before
 
 
@@ -175,9 +175,9 @@ def test_nothing_is_written_of_which_nothing_is_confirmed(
     three_providers: ThreeProviders, registry_of_both: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
     """A version that nobody released is the higher one; and offline nobody knows of anything."""
-    one, two, _ = three_providers.releases
-    invented = block(one, AMD).replace("1.4.0", "99.0.0")
-    (tmp_path / LOCK).write_text(text_of(block(one, AMD), invented, block(two, AMD)))
+    release, two, _ = three_providers.releases
+    invented = block(release, AMD).replace("1.4.0", "99.0.0")
+    (tmp_path / LOCK).write_text(text_of(block(release, AMD), invented, block(two, AMD)))
     before = (tmp_path / LOCK).read_bytes()
     shown = lockwarden.run("resolve", "--source", "direct", "--write", folder=tmp_path)
     assert shown.code in {1, 3}
@@ -185,20 +185,20 @@ def test_nothing_is_written_of_which_nothing_is_confirmed(
     assert (tmp_path / LOCK).read_bytes() == before
     lockwarden.run("resolve", "--source", "direct", "--offline", "--write", folder=tmp_path, expected=3)
     assert (tmp_path / LOCK).read_bytes() == before
-    needed = f'one = {{ source = "{one.address}", version = "~> 1.4" }}'
+    needed = f'one = {{ source = "{release.address}", version = "~> 1.4" }}'
     (tmp_path / "main.tf").write_text(f"terraform {{\n  required_providers {{\n    {needed}\n  }}\n}}\n")
     lockwarden.run("resolve", *ASKED, "--take", "acme/one=1.4.0", "--write", folder=tmp_path, expected=0)
-    assert (tmp_path / LOCK).read_text() == text_of(block(one, AMD, constraints="~> 1.4"), block(two, AMD))
+    assert (tmp_path / LOCK).read_text() == text_of(block(release, AMD, constraints="~> 1.4"), block(two, AMD))
 
 
 def test_the_review_opens_with_both_sides_of_a_file_on_disk(
     three_providers: ThreeProviders, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    one, two, _ = three_providers.releases
+    release, two, _ = three_providers.releases
     mirror = tmp_path / "mirror"
     three_providers.write_folder(mirror)
     file = tmp_path / LOCK
-    file.write_text(text_of(block(one, AMD), block(one, ARM), block(two, AMD)))
+    file.write_text(text_of(block(release, AMD), block(release, ARM), block(two, AMD)))
     options = read_options(
         GivenOptions(source=(str(mirror),), platform=("all",)), directory=tmp_path, current=Platform("linux", "amd64")
     )
@@ -215,9 +215,9 @@ def test_the_review_opens_with_both_sides_of_a_file_on_disk(
 
     app = app_for(ReviewOnScreen(paths=(file,), options=options, runtime=runtime))
     drive(app, scenario, size=(120, 40))
-    assert file.read_text() == text_of(block(one, AMD, ARM), block(two, AMD))
+    assert file.read_text() == text_of(block(release, AMD, ARM), block(two, AMD))
 
-    file.write_text(text_of(block(one, AMD), block(one, ARM)))
+    file.write_text(text_of(block(release, AMD), block(release, ARM)))
     opened: list[object] = []
     monkeypatch.setattr(review_command, "on_terminal", lambda: True)
 

@@ -69,7 +69,7 @@ def test_a_tag_that_moves_is_a_finding_with_both_revisions_in_every_form_of_the_
     assert "modules of .: Do not commit yet: module moved in oci: 2 errors, 4 module calls" in said["text"]
     assert "  main.tf:2  oci  error: module moved: its source means something else" in said["text"]
     assert "**Do not commit yet**: module moved in oci" in said["markdown"]
-    suite = next(each for each in ET.fromstring(said["junit"]) if each.get("name") == "modules of .")
+    suite = next(element for element in ET.fromstring(said["junit"]) if element.get("name") == "modules of .")
     assert (suite.get("tests"), suite.get("failures")) == ("4", "2")
     (run,) = json.loads(said["sarif"])["runs"]
     places = [each["locations"][0]["physicalLocation"] for each in run["results"]]
@@ -186,8 +186,8 @@ def test_no_secret_of_any_address_is_printed_by_any_command_in_any_form(
 ) -> None:
     text = "".join(call(f"m{place}", each) for place, each in enumerate(SECRETS))
     entries = "".join(
-        f'module "{each}" {{\n  revision = "{"a" * 40}"\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n}}\n'
-        for each in SECRETS[:4]
+        f'module "{secret}" {{\n  revision = "{"a" * 40}"\n  by = "x"\n  at = "2026-11-28T05:00:00Z"\n}}\n'
+        for secret in SECRETS[:4]
     )
     added = entries.replace("/vpc", "/other")
     tree = tree_on(tmp_path / "tree", lockwarden, {"main.tf": text, LOCK: entries})

@@ -122,7 +122,7 @@ def led_to(https_server: HttpsServer, sources: Sources) -> Sources:
         if path == "/.well-known/terraform.json":
             return Response(status=200, body=b'{"modules.v1": "/modules"}')
         if path == "/modules/acme/vpc/aws/versions":
-            listed = {"modules": [{"versions": [{"version": each} for each in locations]}]}
+            listed = {"modules": [{"versions": [{"version": location} for location in locations]}]}
             return Response(status=200, body=json.dumps(listed).encode())
         if path.startswith("/modules/acme/vpc/aws/"):
             return Response(status=200, body=json.dumps(locations[path.split("/")[5]]).encode())

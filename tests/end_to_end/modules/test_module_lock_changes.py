@@ -180,7 +180,7 @@ def test_with_recursive_a_configuration_without_a_lock_file_is_looked_at_too(
     sources.push(FIRST, tag="4.0.0")
     done = checked(tree, "--base=HEAD", "--recursive", expected=2)  # the two that call each other have no end
     listings = done.report["modules"]["configurations"]
-    assert [each["path"] for each in listings] == [".", "hidden", "local", "a"]
+    assert [listing["path"] for listing in listings] == [".", "hidden", "local", "a"]
     assert codes(done) == {
         "vpc": ["module-not-locked"],
         "below.vpc": ["module-not-locked"],

@@ -166,7 +166,7 @@ def test_offline_the_screen_asks_nobody(https_server: HttpsServer, lockwarden: L
     listing = asyncio.run(
         files.resolved(files.read(root, base="").listing, lambda answered, of: counts.append((answered, of)))
     )
-    said = [each.resolution for each in listing.calls]
+    said = [listed_call.resolution for listed_call in listing.calls]
     assert [isinstance(each, Unresolved) and "because of --offline" in each.reason for each in said] == [True] * 3
     assert counts == [(0, 3), (1, 3), (2, 3), (3, 3)]
     assert https_server.journal.requests == ()

@@ -109,5 +109,5 @@ def test_it_accepts_refuses_and_unpacks_as_the_client_did(
         assert words.replace("“", '"').replace("”", '"') in said
         assert "internal error" not in done.err
         assert not (tmp_path / "m").exists()
-    assert sorted(each.name for each in tmp_path.iterdir() if each.name.startswith(".lockwarden")) == []
+    assert sorted(path.name for path in tmp_path.iterdir() if path.name.startswith(".lockwarden")) == []
     assert lockwarden.leftovers() == []

@@ -97,7 +97,7 @@ def test_what_only_this_reader_cannot_read_is_no_refusal_of_the_clients(
     https_server.serve(respond)
     done = run(lockwarden, "check", "--format", "json", *ON_LINUX, folder=folder)
     cells = done.provider("one")["coverage"]
-    assert {each["outcome"] for each in cells if each["platform"] == "linux_amd64"} == {"no answer"}
+    assert {cell["outcome"] for cell in cells if cell["platform"] == "linux_amd64"} == {"no answer"}
     assert any("nested too deep" in each["message"] for each in done.provider("one")["problems"])
 
 

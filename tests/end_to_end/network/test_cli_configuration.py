@@ -168,10 +168,10 @@ class TestSources:
         self, lockwarden: Lockwarden, everything: HttpsServer, three_providers: ThreeProviders, folder: Path, home: Path
     ) -> None:
         """A registry without the package of this platform, whose list of checksums fails; a file for a folder."""
-        world, one = three_providers.world(), three_providers.releases[0]
+        world, release = three_providers.world(), three_providers.releases[0]
         answers = {
-            one.metadata_path("linux_amd64"): Response.of_status(404),
-            one.signature_path: Response.of_status(403),
+            release.metadata_path("linux_amd64"): Response.of_status(404),
+            release.signature_path: Response.of_status(403),
         }
         everything.serve(lambda host, path, headers: answers.get(path) or world.respond(host, path))
         (home / "file").touch()
@@ -232,7 +232,7 @@ class TestSources:
         )
         (home / ".terraform.d").mkdir()
         (home / ".terraform.d" / "hosts.tfrc.json").write_text(
-            json.dumps({"host": [{HOST: {"services": each}} for each in services]})
+            json.dumps({"host": [{HOST: {"services": service}} for service in services]})
         )
         assert run(lockwarden, "check", *ON_LINUX, folder=folder).code == 0
         assert everything.journal.to(HOST, "/.well-known/") == ()
@@ -384,7 +384,7 @@ class TestTokens:
         sent = with_token(everything)
         assert {request.host for request in sent} == {MIRROR_HOST}
         assert {request.path.rpartition(".")[2] for request in sent} == {"json"}
-        packages = [each for each in everything.journal.to(MIRROR_HOST) if each.path.endswith(".zip")]
+        packages = [request for request in everything.journal.to(MIRROR_HOST) if request.path.endswith(".zip")]
         assert packages
         assert not any(request.authorization for request in packages)
 

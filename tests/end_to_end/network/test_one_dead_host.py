@@ -48,7 +48,7 @@ def test_it_is_told_once_with_the_providers_and_the_files_that_wait_for_it(
         assert len(told) == 1, path
         assert "3 providers affected: " in text
     results = json.loads(reports["sarif"].read_text())["runs"][0]["results"]
-    assert [each["level"] for each in results] == ["warning"]
+    assert [result["level"] for result in results] == ["warning"]
     assert "1 hash unchecked, line 4" in results[0]["message"]["text"]
 
 

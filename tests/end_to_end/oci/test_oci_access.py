@@ -229,9 +229,9 @@ def test_a_registry_at_an_ipv6_address_is_spoken_to_without_tls_when_it_is_named
 def test_a_password_that_only_the_token_server_gets_and_an_index_repeats_is_in_no_bundle(
     https_server: HttpsServer, folder: Path, lockwarden: Lockwarden, three_providers: ThreeProviders, tmp_path: Path
 ) -> None:
-    one, bundle, shelf = three_providers.releases[0], tmp_path / "evidence.tar", Shelf()
-    entries = [entry(shelf.target(package.archive), name) for name, package in one.packages.items()]
-    shelf.manifest(index(entries) | {"annotations": {"repeated": PASSWORD}}, OCI_INDEX, one.version)
+    release, bundle, shelf = three_providers.releases[0], tmp_path / "evidence.tar", Shelf()
+    entries = [entry(shelf.target(package.archive), name) for name, package in release.packages.items()]
+    shelf.manifest(index(entries) | {"annotations": {"repeated": PASSWORD}}, OCI_INDEX, release.version)
     behind = Scripted({"providers/acme/one": shelf})
     https_server.serve(TokenGate(behind=behind.respond, realm=f"https://{HOST}/token").respond)
     configured(lockwarden, HOST, PASSWORD)

@@ -80,10 +80,10 @@ def test_the_report_has_the_chain_from_the_tag_to_the_package(
     folder: Path, registry: Registry, three_providers: ThreeProviders, lockwarden: Lockwarden
 ) -> None:
     done = lockwarden.run("check", *plain(registry), *ON_LINUX, folder=folder)
-    one = three_providers.releases[0]
+    release = three_providers.releases[0]
     chain = next(each for each in said(done)["chains"] if each["platform"] == "linux_amd64")
     assert (chain["repository"], chain["tag"]) == (f"{registry.address}/providers/acme/one", "1.4.0")
-    zh = one.packages["linux_amd64"].zh
+    zh = release.packages["linux_amd64"].zh
     assert chain["layers"] == [{"digest": zh.replace("zh:", "sha256:"), "zh": zh}]
     index = registry.request("GET", "/v2/providers/acme/one/manifests/1.4.0", headers={"Accept": OCI_INDEX})
     assert ("Docker-Content-Digest", chain["index_digest"]) in index.headers

@@ -46,7 +46,7 @@ def source(
 ) -> tuple[str, ...]:
     """The release, signed in both layouts by two keys: with the fallback tag, or with the API in front of it."""
     shelf = Shelf()
-    index = shelf.provider(release.version, {name: each.archive for name, each in release.packages.items()})
+    index = shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     sign_old(shelf, index, P256)
     by_stranger = sign_new(shelf, index, STRANGER)
     if request.param == "tag":
@@ -113,7 +113,7 @@ def test_a_signed_index_under_another_tag_is_not_called_that_versions(
 ) -> None:
     """What a registry puts under a newer tag, or into another repository, stays signed: it names neither."""
     shelf = Shelf()
-    index = shelf.provider("1.3.0", {name: each.archive for name, each in release.packages.items()})
+    index = shelf.provider("1.3.0", {name: package.archive for name, package in release.packages.items()})
     sign_old(shelf, index, P256)
     shelf.tags = {release.version: shelf.tags.pop("1.3.0"), **shelf.tags}
     shelf.push(registry, f"replayed/acme/{release.name}")
@@ -148,7 +148,7 @@ def test_an_identity_signs_an_index_where_the_extra_is_installed(
 ) -> None:
     monkeypatch.setattr(by_identity, "installed", lambda: installed)
     shelf, world = Shelf(), SigstoreWorld(subject=UniformResourceIdentifier(SUBJECT.replace("1.2.3", release.version)))
-    index = shelf.provider(release.version, {name: each.archive for name, each in release.packages.items()})
+    index = shelf.provider(release.version, {name: package.archive for name, package in release.packages.items()})
     list_by_tag(shelf, index, refer(shelf, index, world.bundle(statement(index["digest"], predicate={"x": installed}))))
     shelf.push(registry, f"identity-{installed}/acme/{release.name}".lower())
     place = written(tmp_path / "configuration", (release,), known=True)
@@ -174,7 +174,7 @@ def test_provenance_that_is_given_as_a_file_satisfies_a_rule_that_requires_it(
     three_providers.write_folder(tmp_path / "mirror")
     place = written(tmp_path / "configuration", (release,), known=True)
     world = SigstoreWorld(subject=UniformResourceIdentifier(SUBJECT.replace("1.2.3", release.version)))
-    subject = [{"name": each.zh, "digest": {"sha256": each.zh[3:]}} for each in release.packages.values()]
+    subject = [{"name": package.zh, "digest": {"sha256": package.zh[3:]}} for package in release.packages.values()]
     provenance = world.bundle(statement(subject=subject, predicateType="https://slsa.dev/provenance/v1"))
     (place / "attestation.json").write_bytes(text({"attestations": [{"bundle": provenance}]}))
     (place / "root.json").write_bytes(text(world.trusted_root()))

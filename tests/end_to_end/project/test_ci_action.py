@@ -64,8 +64,8 @@ def test_inputs_are_data_and_the_log_of_the_run_is_no_command_to_the_runner(runn
     paths = f"$(touch {marker})\n; touch {marker}\n::set-output name=a::b\n"
     done, *_ = run(runner, paths=paths, base="--policy=::error::x")
     assert not marker.exists()
-    assert [each.name for each in steps()] == ["Install Lockwarden", "Check the lock file"]
-    assert not any("${{" in each.run for each in steps())
+    assert [step.name for step in steps()] == ["Install Lockwarden", "Check the lock file"]
+    assert not any("${{" in step.run for step in steps())
     first, *rest, last = done.stdout.splitlines()
     token = re.fullmatch(r"::stop-commands::([0-9a-f]{64})", first)
     assert token is not None
@@ -161,7 +161,7 @@ def test_everything_that_the_action_uses_is_pinned() -> None:
     assert uses
     assert all(re.fullmatch(r"[\w./-]+@[0-9a-f]{40}", each) for each in uses)
     packages = re.split(r"\n(?=\S)", (ROOT / "requirements/run.txt").read_text())
-    assert all("--hash=sha256:" in each for each in packages if "==" in each)
+    assert all("--hash=sha256:" in package for package in packages if "==" in package)
     assert "--require-hashes" in (ROOT / "action.yml").read_text()
 
 

@@ -157,7 +157,7 @@ def test_a_review_opens_without_the_network_and_without_what_its_other_screens_n
     assert done.returncode == 0, done.stderr
     found = set(done.stdout.split())
     assert "lockwarden.tui.review.screen" in found
-    assert {each for each in OF_OTHER_SCREENS if find_spec(each) is None} == set()
+    assert {screen for screen in OF_OTHER_SCREENS if find_spec(screen) is None} == set()
     assert found & {"gnupg", "hcl2", "httpcore", "httpx", "lark", *OF_OTHER_SCREENS} == set()
 
 

@@ -107,13 +107,13 @@ class Troubles:
             target("nothing", shasum=hashlib.sha256(b"").hexdigest()),
             target("plainhttp", url="http://dl.example.test/plain.zip"),
         ]
-        for each in made:
+        for made_target in made:
             # Each has a host of its own, so that what one does holds up no other.
-            each.host = f"{each.name}.example.test"
-            if each.name == "folders":
-                each.folders = ("docs/",)
-            if each.name == "toolarge":
-                each.members = {"terraform-provider-toolarge_v1.0.0": b"x" * 3000}
+            made_target.host = f"{made_target.name}.example.test"
+            if made_target.name == "folders":
+                made_target.folders = ("docs/",)
+            if made_target.name == "toolarge":
+                made_target.members = {"terraform-provider-toolarge_v1.0.0": b"x" * 3000}
         self.registry = Registry(made)
         self.counts: dict[str, itertools.count[int]] = {}
 
@@ -215,9 +215,9 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
     assert by_name["folders"]["dir_entries"] == 1
     assert by_name["folders"]["h1_archive"] != by_name["folders"]["h1_dir"]
     assert len(by_name["twin"]["subjects"]) == 2
-    assert sum("/twin/" in each.path for each in backfilled.server.journal.requests) == 1
-    assert all(each.scheme == "https" for each in backfilled.server.journal.requests)
-    asked = {each.path.split("/")[2] for each in backfilled.server.journal.requests}
+    assert sum("/twin/" in request.path for request in backfilled.server.journal.requests) == 1
+    assert all(request.scheme == "https" for request in backfilled.server.journal.requests)
+    asked = {request.path.split("/")[2] for request in backfilled.server.journal.requests}
     assert asked.isdisjoint({"filled", "odd", "nothing"})
     assert "plain.zip" not in str(backfilled.server.journal.requests)
 
@@ -230,9 +230,9 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
         for version, other in zip(new["versions"], old["versions"], strict=True):
             for made, was in zip(version.pop("targets"), other.pop("targets"), strict=True):
                 right = next(
-                    each
-                    for each in troubles.registry.targets
-                    if each.filename == made["filename"] and f"/{each.namespace}/" in f"/{path}"
+                    made_target
+                    for made_target in troubles.registry.targets
+                    if made_target.filename == made["filename"] and f"/{made_target.namespace}/" in f"/{path}"
                 )
                 h1, size = made.pop("h1", ""), made.pop("size", 0)
                 expected = (right.h1 or "", right.size or 0)
@@ -247,7 +247,7 @@ def test_each_trouble_ends_in_its_state_and_only_what_is_verified_is_written(
     after = backfilled.files
     count = backfilled.asked
     again = backfilled.backfill(*limits, expected=1)
-    later = {each.path.split("/")[2] for each in backfilled.server.journal.requests[count:]}
+    later = {request.path.split("/")[2] for request in backfilled.server.journal.requests[count:]}
     assert later == {name for name, state in STATES.items() if state in {"failed", "throttled"}} - {"plainredirect"} | {
         "plainredirect"
     }

@@ -80,7 +80,7 @@ def goes_on(run: RegistryRun, journal: list[dict[str, object]], files: dict[str,
     assert run.asked - asked == len(journal) - data.count(b"\n")
     assert without_times(run.journal) == journal
     assert run.files == files
-    left = {path.name for path in run.folder.rglob("*") if path.is_file()} - {Path(each).name for each in files}
+    left = {path.name for path in run.folder.rglob("*") if path.is_file()} - {Path(file).name for file in files}
     assert left == {run.journal.name}
     return f"{data.count(10)} of {len(journal)}"
 

@@ -66,7 +66,7 @@ def test_organisations_are_told_the_same_to_the_byte_whoever_fetched(
         reports = [word for form in FORMS for word in ("--report", f"{form}:{form}")]
         lockwarden.run("organisation", "clones", *ASKED, "--no-cache", *reports, *words, folder=tmp_path, expected=1)
         return [(tmp_path / form).read_text() for form in FORMS], sorted(
-            each.path for each in served.journal.requests if each.path.endswith(".zip")
+            request.path for request in served.journal.requests if request.path.endswith(".zip")
         )
 
     here, asked_here = told()

@@ -22,11 +22,14 @@ OTHER = "modules.example.test"
 @pytest.fixture
 def other(three_providers: ThreeProviders, key_maker: KeyMaker) -> tuple[Release, ...]:
     """The same at another host: one as it is, another with a build of its own and without a platform."""
-    one, two, _ = three_providers.releases
+    release, two, _ = three_providers.releases
     at, built = datetime.now(UTC), datetime(2026, 7, 1, tzinfo=UTC)
     rebuilt = {each: provider_package(two.name, two.version, each, size=30_000, modified=built) for each in (AMD, ARM)}
-    releases = (replace(one, address=f"{OTHER}/acme/one"), replace(two, address=f"{OTHER}/acme/two", packages=rebuilt))
-    return tuple(signed(each, maker=key_maker, key=three_providers.key, at=at) for each in releases)
+    releases = (
+        replace(release, address=f"{OTHER}/acme/one"),
+        replace(two, address=f"{OTHER}/acme/two", packages=rebuilt),
+    )
+    return tuple(signed(release, maker=key_maker, key=three_providers.key, at=at) for release in releases)
 
 
 def test_what_is_the_same_at_both_and_what_is_not(
@@ -36,11 +39,11 @@ def test_what_is_the_same_at_both_and_what_is_not(
     lockwarden: Lockwarden,
     tmp_path: Path,
 ) -> None:
-    one, two, three = three_providers.releases
+    release, two, three = three_providers.releases
     https_server.serve(of_world(world_of((*three_providers.releases, *other))))
     ask = ("compare-registries", "--host", OTHER, "--platform", AMD)
 
-    (tmp_path / LOCK).write_text(HEADER + block(one, AMD))
+    (tmp_path / LOCK).write_text(HEADER + block(release, AMD))
     told = lockwarden.run(*ask, folder=tmp_path, expected=0)
     assert told.out.splitlines() == [
         f"{LOCK}: the same at both",
@@ -51,7 +54,7 @@ def test_what_is_the_same_at_both_and_what_is_not(
         "    ✓ 4 locked hashes, the same bytes at both",
     ]
 
-    (tmp_path / LOCK).write_text(HEADER + block(one, AMD) + block(three, AMD) + block(two, AMD))
+    (tmp_path / LOCK).write_text(HEADER + block(release, AMD) + block(three, AMD) + block(two, AMD))
     report = lockwarden.run(*ask, "--format", "json", folder=tmp_path, expected=1).report
     (file,) = report["lock_files"]
     same, missing, rebuilt = file["comparisons"]

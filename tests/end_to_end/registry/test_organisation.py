@@ -27,12 +27,12 @@ def clones(tmp_path: Path, lockwarden: Lockwarden) -> Clones:
 @pytest.fixture
 def texts(three_providers: ThreeProviders) -> Mapping[str, str]:
     """Lock files: all three providers, one of them, one with a planted hash."""
-    one, *_ = three_providers.releases
+    release, *_ = three_providers.releases
     whole = lock_text(three_providers.releases)
     return {
         "whole": whole,
-        "one": lock_text([one]),
-        "planted": lock_text([one]).replace("  hashes = [\n", f'  hashes = [\n    "{MADE_UP}",\n', 1),
+        "one": lock_text([release]),
+        "planted": lock_text([release]).replace("  hashes = [\n", f'  hashes = [\n    "{MADE_UP}",\n', 1),
     }
 
 

@@ -70,7 +70,7 @@ def test_findings_come_in_every_form_and_nobody_is_asked(backfilled: RegistryRun
         assert "and no size" in text
         assert "must not be added" in text
     results = json.loads((backfilled.folder / "sarif.out").read_text())["runs"][0]["results"]
-    places = [each["locations"][0]["physicalLocation"] for each in results if each["ruleId"] == "metadata-hash"]
+    places = [result["locations"][0]["physicalLocation"] for result in results if result["ruleId"] == "metadata-hash"]
     assert [each["region"]["startLine"] for each in places] == [line]
     assert backfilled.asked == 0
 
@@ -146,13 +146,13 @@ def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: Regist
         "5 of 5 packages that were fetched again, of 8 that are filled, are as the metadata says (seed 7)" in told.out
     )
     assert "with 95% confidence at most 45.07% of all are wrong" in told.out
-    first = sorted(each.path for each in backfilled.server.journal.requests)
+    first = sorted(request.path for request in backfilled.server.journal.requests)
     assert len(first) == 5
     audit(backfilled, *sampled, expected=0)
-    assert sorted(each.path for each in backfilled.server.journal.requests[5:]) == first
+    assert sorted(request.path for request in backfilled.server.journal.requests[5:]) == first
 
     # A wrong value is an error, and what could not be had leaves the sample open.
-    wrong = next(each for each in made.targets if each.path == first[0])
+    wrong = next(made_target for made_target in made.targets if made_target.path == first[0])
     wrong.h1 = SAMPLE_H1
     gone = first[1]
     made.write(backfilled.folder)
@@ -168,8 +168,8 @@ def test_a_sample_is_fetched_again_and_says_how_sure_it_makes(backfilled: Regist
     assert "metadata-sample-open" in audit(backfilled, *sampled, "--format", "json", expected=3).out
 
     # A sample of nothing is no sample.
-    for each in made.targets:
-        each.h1, each.size = "", 0
+    for made_target in made.targets:
+        made_target.h1, made_target.size = "", 0
     made.write(backfilled.folder)
     assert "no package could be drawn" in audit(backfilled, *sampled, expected=3).out
 

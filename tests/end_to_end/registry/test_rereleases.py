@@ -46,14 +46,14 @@ def replaced(
     lockwarden: Lockwarden,
     tmp_path: Path,
 ) -> Replaced:
-    one = three_providers.releases[0]
-    (tmp_path / LOCK).write_text(HEADER + block(one, AMD))
-    https_server.serve(of_world(world_of([one])))
+    release = three_providers.releases[0]
+    (tmp_path / LOCK).write_text(HEADER + block(release, AMD))
+    https_server.serve(of_world(world_of([release])))
     lockwarden.run("check", *ASKED, folder=tmp_path, expected=0)
-    rebuilt = dataclasses.replace(one, packages={**one.packages, AMD: another_package(one, AMD)})
+    rebuilt = dataclasses.replace(release, packages={**release.packages, AMD: another_package(release, AMD)})
     anew = signed(rebuilt, maker=key_maker, key=three_providers.key, at=datetime.now(UTC))
     https_server.serve(of_world(world_of([anew])))
-    return Replaced(tmp_path, one.packages[AMD], anew.packages[AMD], three_providers.key.fingerprint)
+    return Replaced(tmp_path, release.packages[AMD], anew.packages[AMD], three_providers.key.fingerprint)
 
 
 def test_what_was_kept_is_held_against_what_is_given_out_now(lockwarden: Lockwarden, replaced: Replaced) -> None:

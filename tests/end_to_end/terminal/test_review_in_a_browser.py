@@ -75,9 +75,11 @@ class Screen:
     def shown(self) -> bytes:
         """All that was sent to the terminal in the page so far."""
         self._browser.value("1")
-        heard = [each["params"] for each in self._browser.events if each["method"] == "Network.webSocketFrameReceived"]
+        heard = [
+            event["params"] for event in self._browser.events if event["method"] == "Network.webSocketFrameReceived"
+        ]
         frames = [each["response"] for each in heard]
-        return b"".join(base64.b64decode(each["payloadData"]) for each in frames if each["opcode"] == BINARY)
+        return b"".join(base64.b64decode(frame["payloadData"]) for frame in frames if frame["opcode"] == BINARY)
 
     def after(self, key: str, *texts: bytes) -> bytes:
         """Press a key, wait until one of the texts was drawn because of it, and give what was drawn."""

@@ -85,8 +85,8 @@ def test_what_is_no_key_neither_decides_nor_ends_the_demo_which_removes_its_worl
     with lockwarden.in_terminal("demo", folder=tmp_path) as terminal:
         terminal.wait_for(b"demo: infra/.terraform.lock.hcl", seconds=PATIENCE)
         terminal.wait_for(b"Do not commit yet", seconds=PATIENCE)
-        for each in NO_KEYS:
-            terminal.press(each)
+        for key in NO_KEYS:
+            terminal.press(key)
         terminal.press(PASTED)
         drop_one(terminal, reviewed=b"11/11 providers")
         terminal.press(b"y")

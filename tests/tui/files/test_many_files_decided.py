@@ -178,11 +178,11 @@ def test_leaving_asks_when_decisions_of_any_file_would_be_lost() -> None:
 
 async def decisions_stay_when_everything_is_asked_again(d: Driver) -> None:
     await d.press("enter", "a", "q")
-    count = sum(each.unwritten for each in d.app.files.sessions.values())
+    count = sum(session.unwritten for session in d.app.files.sessions.values())
     assert count
     await d.press("r")
     await d.settle()
-    assert sum(each.unwritten for each in d.app.files.sessions.values()) == count
+    assert sum(session.unwritten for session in d.app.files.sessions.values()) == count
     assert d.app.files.session.review is not None
     assert d.app.files.session.review.provider(NULL.address).audit is not None
 

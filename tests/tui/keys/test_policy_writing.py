@@ -51,7 +51,7 @@ def test_a_key_is_trusted_for_the_chosen_providers_once_the_change_was_looked_at
         assert "trusted for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
         assert d.review.standards.policy.keys_for(SIGNAL.address)
-        assert all(not each.waiting for each in d.review.providers), "nothing was asked again"
+        assert all(not provider.waiting for provider in d.review.providers), "nothing was asked again"
 
     drive(change_app(kept), scenario, size=(110, 36))
 

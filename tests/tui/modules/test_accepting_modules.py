@@ -147,7 +147,7 @@ def test_what_changed_while_the_difference_was_looked_at_is_not_written(tmp_path
         await d.reach(FileDiffScreen)
         found = d.app.modules.found
         assert found is not None
-        calls = tuple(replace(each, version="9") for each in found.listing.calls)
+        calls = tuple(replace(call, version="9") for call in found.listing.calls)
         d.app.modules = replace(d.app.modules, found=replace(found, listing=replace(found.listing, calls=calls)))
         await d.press("right", "enter")
         await d.settle()

@@ -21,7 +21,7 @@ TO_ANVIL = ("h", "j", "j", "l")
 
 
 def unexplained(review: Review) -> int:
-    return sum(row.objects for each in review.providers for row in each.rows)
+    return sum(row.objects for provider in review.providers for row in provider.rows)
 
 
 def test_a_finding_is_recorded_with_a_reason_and_is_then_approved() -> None:

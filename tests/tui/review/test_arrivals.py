@@ -48,7 +48,7 @@ async def all_arrived(d: Driver, audit: PreparedAudit) -> None:
 def everything_arrives_just_now(d: Driver) -> None:
     """Show the results of all providers, and give a person no time to see them."""
     d.app.reaction = 3600
-    told = [ProviderAudited(audit=each) for each in every_verdict().audits]
+    told = [ProviderAudited(audit=audit) for audit in every_verdict().audits]
     d.app.show(files.after_events(d.app.files, d.review.settings, told))
 
 

@@ -29,8 +29,8 @@ SIGHTING = Sighting(on=datetime(2026, 10, 1, tzinfo=UTC), place="https://dl.exam
 def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_maker: KeyMaker, tmp_path: Path) -> None:
     three = ThreeProviders.make(key_maker, platforms=("linux_amd64",))
     entries = [
-        LockEntry(address=each.address, version=each.version, hashes=each.packages["linux_amd64"].hashes)
-        for each in three.releases
+        LockEntry(address=release.address, version=release.version, hashes=release.packages["linux_amd64"].hashes)
+        for release in three.releases
     ]
     file = tmp_path / NAME
     file.write_text(lock_text(entries), encoding="utf-8")
@@ -56,7 +56,7 @@ def test_a_review_of_evidence_says_on_what_it_rests_and_how_old_that_is(key_make
         verdicts = {str(row.verdict) for provider in d.review.providers for row in provider.rows}
         assert verdicts == {"confirmed"}
         assert "3 days ago" in " ".join(d.text.split())
-        assert any("is evidence recorded on" in each for each in d.app.setup.notes)
+        assert any("is evidence recorded on" in note for note in d.app.setup.notes)
 
     drive(app, scenario, settled=False)
 

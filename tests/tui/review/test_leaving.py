@@ -108,7 +108,7 @@ def test_sources_that_nothing_was_asked_with_are_asked_about(discarded_entered: 
         await d.press("escape", "r")
         await d.settle()
         assert d.shows(ReviewScreen)
-        assert MIRROR in [each.location for each in audit.runs[-1][0]]
+        assert MIRROR in [spec.location for spec in audit.runs[-1][0]]
 
     drive(app_of(every_verdict(), audit=audit), scenario)
     assert len(audit.runs) == 2

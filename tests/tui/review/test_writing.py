@@ -40,7 +40,7 @@ def test_after_writing_an_added_hash_is_locked_and_confirmed() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
     entry = parse(disk.data, path="x").provider(NULL.address)
     assert entry is not None
-    assert added.hash in {each.hash.text for each in entry.hashes}
+    assert added.hash in {hash_.hash.text for hash_ in entry.hashes}
 
 
 async def enter_on_the_difference_writes_nothing(d: Driver) -> None:

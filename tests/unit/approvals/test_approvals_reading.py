@@ -147,7 +147,7 @@ def test_a_record_without_a_needed_setting_is_refused(name: str) -> None:
 def test_all_mistakes_are_told_at_once() -> None:
     with pytest.raises(ApprovalsError) as caught:
         read(record("x", version='"y"', at='"z"') + record(hashes="[1]"))
-    assert [each.line for each in caught.value.diagnostics] == [1, 2, 7, 13]
+    assert [diagnostic.line for diagnostic in caught.value.diagnostics] == [1, 2, 7, 13]
     assert isinstance(caught.value, InputError)
 
 
@@ -188,7 +188,7 @@ def test_the_document_has_a_serial_number_and_says_who_signs_it() -> None:
 def test_a_document_that_is_not_understood_is_refused(block: str, why: str) -> None:
     with pytest.raises(ApprovalsError) as refused:
         read(block + record())
-    told = " ".join(each.message for each in refused.value.diagnostics)
+    told = " ".join(diagnostic.message for diagnostic in refused.value.diagnostics)
     assert any(part in told for part in why.split("|")), told
 
 

@@ -21,7 +21,7 @@ PLAIN = Policy(path=".lockwarden.hcl")
 
 
 def told(verdict: DocumentVerdict, policy: Policy = PLAIN) -> list[tuple[str, Severity]]:
-    return [(each.code, each.severity) for each in signature_problems(verdict, APPROVALS, policy)]
+    return [(problem.code, problem.severity) for problem in signature_problems(verdict, APPROVALS, policy)]
 
 
 def test_of_a_good_one_nothing_is_told_unless_the_file_is_an_older_one() -> None:

@@ -55,8 +55,8 @@ def judged(
     """For which records the signature counts, and the verdict."""
     given = signature.encode() if isinstance(signature, str) else signature
     marked, verdict = judge_signature(approvals, given, together(policies or [policy(key())]), NOW)
-    assert [replace(each, signature=None) for each in marked.records] == list(approvals.records)
-    return [each.signature is not None for each in marked.records], verdict
+    assert [replace(approval, signature=None) for approval in marked.records] == list(approvals.records)
+    return [approval.signature is not None for approval in marked.records], verdict
 
 
 def state(signature: str | bytes, *policies: Policy, approvals: Approvals = APPROVALS) -> tuple[EvidenceState, str]:

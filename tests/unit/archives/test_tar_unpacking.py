@@ -39,7 +39,7 @@ def unpacked(tmp_path: Path, data: bytes, kind: str = "tar.gz", limits: ArchiveL
         try:
             unpack_archive(opened.fileno(), target, kind, limits=limits)
         finally:
-            assert [each.name for each in (tmp_path / "around").iterdir()] == ["target"]
+            assert [path.name for path in (tmp_path / "around").iterdir()] == ["target"]
             assert not [
                 path for path in target.rglob("*") if path.is_symlink() or (path.is_file() and path.stat().st_nlink > 1)
             ]

@@ -68,7 +68,7 @@ def test_signatures_that_were_given_stand_in_the_answer_that_has_what_they_are_a
     plan = AuditPlan(releases=(release(zh("linux")),), sources=(ScriptedSource(ORIGIN, FOUR),), platforms=AUTO)
     bundles = [GivenBundle(name=each, data=b"{}", digests=frozenset({zh(each).value})) for each in ("linux", "none")]
     (audit,) = asyncio.run(run_audit(replace(plan, bundles=tuple(bundles)), lambda event: None))
-    assert [each.found_at for each in audit.source_answers[0].other_signatures] == ["the file linux"]
+    assert [signature.found_at for signature in audit.source_answers[0].other_signatures] == ["the file linux"]
     assert run(ScriptedSource(ORIGIN, FOUR), locked=(zh("linux"),)).source_answers[0].other_signatures == ()
 
 
@@ -242,7 +242,9 @@ def test_a_source_that_never_answers_ends_with_the_time_of_the_release() -> None
 
 def test_a_package_that_was_not_there_in_time_leaves_its_hash_unchecked() -> None:
     audit = out_of_time(ScriptedSource(ORIGIN, FOUR, stall=asyncio.Event()), locked=(h1("linux"),))
-    assert [(each.platform, each.outcome) for each in audit.source_answers[0].packages] == [(LINUX, Outcome.NOT_ASKED)]
+    assert [(package.platform, package.outcome) for package in audit.source_answers[0].packages] == [
+        (LINUX, Outcome.NOT_ASKED)
+    ]
     assert "had passed" in audit.source_answers[0].packages[0].detail
     assert audit.problems[0].message.endswith("before everything was asked")
     locked = (LockedHash(hash=h1("linux"), line=3),)

@@ -28,7 +28,7 @@ def faults(text: str | bytes) -> list[tuple[int, str, str]]:
     with pytest.raises(SettingsError) as caught:
         read(text)
     assert caught.value.path == "/home/me/settings.toml"
-    return [(each.line, each.message, each.hint) for each in caught.value.diagnostics]
+    return [(diagnostic.line, diagnostic.message, diagnostic.hint) for diagnostic in caught.value.diagnostics]
 
 
 def test_everything_that_can_be_set(tmp_path: Path) -> None:
@@ -54,7 +54,7 @@ def test_everything_that_can_be_set(tmp_path: Path) -> None:
     assert settings.digest == f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
     assert (settings.theme, settings.signs, settings.color) == ("light", Signs.ASCII, When.NEVER)
     assert settings.editor == "vim -R"
-    assert [each.kind for each in settings.sources] == [SourceKind.DIRECT, SourceKind.FILESYSTEM_MIRROR]
+    assert [source.kind for source in settings.sources] == [SourceKind.DIRECT, SourceKind.FILESYSTEM_MIRROR]
     assert settings.sources[1].location == str(tmp_path / "mirror")
     assert settings.platforms is not None
     assert (settings.platforms.wanted, settings.platforms.explain) == (frozenset({LINUX, DARWIN}), True)

@@ -107,17 +107,17 @@ def test_a_dry_run_and_several_runs_write_once(tmp_path: Path) -> None:
 
 def test_a_torn_line_is_dropped_before_the_journal_goes_on(tmp_path: Path) -> None:
     path = tmp_path / "j.jsonl"
-    one, two = line_of(target("one")), line_of(target("two"))
+    line, two = line_of(target("one")), line_of(target("two"))
     with OpenJournal(path) as journal:
-        journal.add(one)
+        journal.add(line)
     whole = path.read_bytes()
     path.write_bytes(whole + b'{"key":"abc')
-    assert list(read_journals([path])) == [one.key]
+    assert list(read_journals([path])) == [line.key]
     with OpenJournal(path) as journal:
         assert journal.dropped == 11
         journal.add(two)
     assert path.read_bytes().startswith(whole)
-    assert list(read_journals([path, tmp_path / "none"])) == [one.key, two.key]
+    assert list(read_journals([path, tmp_path / "none"])) == [line.key, two.key]
 
 
 class Instant:
@@ -147,8 +147,10 @@ def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
 ) -> None:
     made = [target(f"p{number}") for number in range(6)]
     planner = Planner({})
-    for each in made:
-        planner.add(f"acme/{each.name}", read_metadata(Registry([each]).file("acme", each.name), "x"))
+    for made_target in made:
+        planner.add(
+            f"acme/{made_target.name}", read_metadata(Registry([made_target]).file("acme", made_target.name), "x")
+        )
     clock = iter(range(1000))
     progress = BackfillProgress(plan=planner.plan(), clock=lambda: next(clock) / 2, began=0)
     told: list[int] = []
@@ -165,11 +167,15 @@ def test_a_run_ends_with_its_budget_and_says_that_there_is_more(
 
 
 def test_a_worker_is_believed_only_what_it_was_asked_for() -> None:
-    one, two = target("one"), target("two")
+    made_target, two = target("one"), target("two")
     asked = _Batch(
-        packages=(PlannedPackage(key=line_of(one).key, url=one.download_url, shasum=one.digest, subjects=()),)
+        packages=(
+            PlannedPackage(
+                key=line_of(made_target).key, url=made_target.download_url, shasum=made_target.digest, subjects=()
+            ),
+        )
     )
-    good = line_of(one)
+    good = line_of(made_target)
     assert _checked(asked, msgspec.json.encode([good])) == (good,)
     for answer, words in (
         (b"[]", "0 lines for 1 packages"),

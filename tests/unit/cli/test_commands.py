@@ -14,4 +14,4 @@ def test_every_name_leads_to_the_command_of_that_name() -> None:
 
 def test_every_command_has_color_once() -> None:
     for name, command in lockwarden.commands.items():
-        assert [each.name for each in command.params].count("color") == 1, name
+        assert [param.name for param in command.params].count("color") == 1, name

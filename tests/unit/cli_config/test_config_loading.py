@@ -35,7 +35,7 @@ def write(path: Path, text: str = "") -> Path:
 
 
 def complaints(config: CliConfig) -> list[str]:
-    return [f"{each.severity} {each}" for each in config.diagnostics]
+    return [f"{diagnostic.severity} {diagnostic}" for diagnostic in config.diagnostics]
 
 
 def test_the_folders_files_follow_the_main_file_in_the_order_of_their_names(tmp_path: Path) -> None:
@@ -72,7 +72,7 @@ def test_a_file_that_does_not_parse_is_named_with_its_line_and_the_others_are_st
     write(tmp_path / ".terraform.d/a.tfrc", TOKEN.format("a.test"))
     config = load(tmp_path)
     assert complaints(config) == [f"error {main}:2: a block begins here and never ends"]
-    assert [each.label for each in config.credentials] == ["a.test"]
+    assert [credential.label for credential in config.credentials] == ["a.test"]
     with pytest.raises(CliConfigError) as caught:
         config.checked()
     assert caught.value.message == f"{main}:2: a block begins here and never ends"
@@ -165,9 +165,9 @@ def test_container_files_are_read_where_the_configuration_says(tmp_path: Path) -
         return load(tmp_path)
 
     standard = [missing, good]
-    assert [each.path for each in read_container_files(load(tmp_path), standard).files] == [str(good)]
+    assert [file.path for file in read_container_files(load(tmp_path), standard).files] == [str(good)]
     assert read_container_files(named(), standard).files == ()
-    assert [each.store for each in read_container_files(named(good), []).files] == ["s"]
+    assert [file.store for file in read_container_files(named(good), []).files] == ["s"]
     failed = read_container_files(named(good, missing, broken, tmp_path, huge), [])
     assert failed.files == ()
     assert failed.error == "; ".join(

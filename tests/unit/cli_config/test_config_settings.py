@@ -26,7 +26,7 @@ def tokens(config: CliConfig) -> dict[str, str | None]:
 
 
 def complaints(config: CliConfig) -> list[tuple[str, str]]:
-    return [(str(each.origin), each.message) for each in config.diagnostics]
+    return [(str(diagnostic.origin), diagnostic.message) for diagnostic in config.diagnostics]
 
 
 def ignored(config: CliConfig) -> list[str]:
@@ -58,13 +58,13 @@ def test_every_setting_knows_its_file_and_line(read_config: ReadConfig) -> None:
         config.provider_installation and config.provider_installation.origin,
         config.oci_defaults and config.oci_defaults.origin,
     ]
-    assert [str(each) for each in origins] == [f"/home/.tofurc:{line}" for line in (1, 2, 3, 6, 9, 13, 15, 17, 19)]
+    assert [str(origin) for origin in origins] == [f"/home/.tofurc:{line}" for line in (1, 2, 3, 6, 9, 13, 15, 17, 19)]
     assert config.plugin_cache_dir is not None
     assert config.plugin_cache_dir.value == "/cache"
     assert dict(config.hosts[0].services) == {"providers.v1": "https://b.test/", "modules.v1": None}
     assert tokens(config) == {"a.test": "t"}
     assert config.credentials_helper is not None
-    assert [each.expose() for each in config.credentials_helper.arguments] == ["x", "1"]
+    assert [argument.expose() for argument in config.credentials_helper.arguments] == ["x", "1"]
     assert config.registry_protocols.request_timeout_seconds is not None
     assert config.registry_protocols.request_timeout_seconds.value == 16
     assert (config.diagnostics, config.ignored) == ((), ())
@@ -197,7 +197,7 @@ def test_the_cache_is_the_variables_then_the_main_files_then_the_first_in_the_fo
 def test_breaking_the_lock_file_is_allowed_when_anything_allows_it(
     read_config: ReadConfig, environ: dict[str, str], texts: tuple[str, str], expected: str | None
 ) -> None:
-    lines = [f"plugin_cache_may_break_dependency_lock_file = {each}" if each else "" for each in texts]
+    lines = [f"plugin_cache_may_break_dependency_lock_file = {text}" if text else "" for text in texts]
     found = read_config(*lines, environ=environ).plugin_cache_may_break_dependency_lock_file
     assert (found and f"{found.value} {found.origin}") == expected
 
@@ -209,10 +209,10 @@ def test_later_files_replace_whole_blocks_of_the_same_label(read_config: ReadCon
         'credentials "a.test" {}\nhost "a.test" {}',
     )
     assert tokens(config) == {"a.test": None}
-    assert [dict(each.services) for each in config.hosts] == [{}]
+    assert [dict(host.services) for host in config.hosts] == [{}]
     assert config.credentials_helper is not None
-    assert [each.expose() for each in config.credentials_helper.arguments] == ["a"]
-    assert [(each.hostname, str(each.origin)) for each in config.hosts] == [(HOST, "/home/.terraform.d/b.tfrc:2")]
+    assert [argument.expose() for argument in config.credentials_helper.arguments] == ["a"]
+    assert [(host.hostname, str(host.origin)) for host in config.hosts] == [(HOST, "/home/.terraform.d/b.tfrc:2")]
 
 
 def test_registry_protocols_count_in_the_main_file_and_variables_win(read_config: ReadConfig) -> None:
@@ -278,7 +278,7 @@ def test_labels_that_are_no_hostname_and_two_spellings_of_one_are_named(read_con
         'host "u:hidden@a.test" {}\ncredentials "a..test" {}\n'
         'credentials "a.test" { token = "1" }\ncredentials "A.test" { token = "2" }'
     )
-    assert [(each.severity, each.origin.line) for each in config.diagnostics] == [
+    assert [(diagnostic.severity, diagnostic.origin.line) for diagnostic in config.diagnostics] == [
         (Severity.ERROR, 1),
         (Severity.ERROR, 2),
         (Severity.WARNING, 4),
@@ -291,7 +291,7 @@ def test_labels_that_are_no_hostname_and_two_spellings_of_one_are_named(read_con
 
 def test_services_in_a_block_of_their_own_with_a_label_name_no_url(read_config: ReadConfig) -> None:
     config = read_config('host "a.test" {\n  services "x" {}\n  services { "y" = "https://y.test/" }\n}')
-    assert [dict(each.services) for each in config.hosts] == [{"x": None, "y": "https://y.test/"}]
+    assert [dict(host.services) for host in config.hosts] == [{"x": None, "y": "https://y.test/"}]
 
 
 def test_empty_braces_are_an_empty_list(read_config: ReadConfig) -> None:
@@ -350,7 +350,10 @@ def test_several_blocks_for_one_host_in_a_file_are_read_as_each_client_reads_the
     (block,) = read_settings(parse(text.encode(), path=path), told, environ={}).hosts
     assert dict(block.services_to(Client.OPENTOFU)) == to_opentofu
     assert dict(block.services_to(Client.TERRAFORM)) == to_terraform
-    notes = [(each.severity, "Terraform takes the last one alone" in each.message) for each in told.diagnostics]
+    notes = [
+        (diagnostic.severity, "Terraform takes the last one alone" in diagnostic.message)
+        for diagnostic in told.diagnostics
+    ]
     assert notes == ([] if to_opentofu == to_terraform else [(Severity.NOTE, True)])
 
 
@@ -371,6 +374,6 @@ def test_that_a_registrys_url_in_a_host_block_needs_a_slash_is_told(
 ) -> None:
     """Both clients ask below the last slash, as at a mirror; nothing that they say then names the block."""
     config = read_config(f'host "a.test" {{\n  services = {{ "providers.v1" = "{url}", "modules.v1" = "/m" }}\n}}\n')
-    told = [(each.origin.line, each.message) for each in config.diagnostics]
+    told = [(diagnostic.origin.line, diagnostic.message) for diagnostic in config.diagnostics]
     assert [line for line, _ in told] == ([] if base is None else [1])
     assert all(text.endswith(f"and ask below {base}") and "hidden" not in text for _, text in told)

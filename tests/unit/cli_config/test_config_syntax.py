@@ -21,7 +21,7 @@ def plain(value: Value) -> object:
         case Literal():
             return (value.kind.name.lower(), value.value)
         case HclList():
-            return [plain(each) for each in value.elements]
+            return [plain(element) for element in value.elements]
         case HclBody():
             return shape(value.items)
 

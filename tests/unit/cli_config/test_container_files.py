@@ -43,17 +43,17 @@ def store_of(config: CliConfig, watched: Watched) -> OciCredentialStore:
 
 
 def test_nothing_is_looked_at_until_a_repository_needs_it_and_then_once(read_config: ReadConfig) -> None:
-    watched = Watched({str(each): AUTHS for each in STANDARD})
+    watched = Watched({str(path): AUTHS for path in STANDARD})
     store = store_of(read_config(""), watched)
     assert watched.seen == []
     for _ in range(2):
         assert store.find("r.test", "a/b").shown == f"auths entry ({STANDARD[0]})"
-    assert watched.seen == [str(each) for each in STANDARD]
+    assert watched.seen == [str(path) for path in STANDARD]
 
 
 @pytest.mark.parametrize("block", ["", 'oci_credentials "other.test" {\n  username = "x"\n  password = "y"\n}\n'])
 def test_where_the_configuration_forbids_it_no_file_is_looked_at(read_config: ReadConfig, block: str) -> None:
-    watched = Watched({str(each): AUTHS for each in STANDARD})
+    watched = Watched({str(path): AUTHS for path in STANDARD})
     forbidden = "oci_default_credentials {\n  discover_ambient_credentials = false\n}\n"
     assert store_of(read_config(forbidden + block), watched).find("r.test", "a/b").credential is None
     assert watched.seen == []
@@ -61,7 +61,7 @@ def test_where_the_configuration_forbids_it_no_file_is_looked_at(read_config: Re
 
 def test_files_that_the_configuration_names_replace_those_in_the_standard_places(read_config: ReadConfig) -> None:
     named = 'oci_default_credentials {\n  docker_style_config_files = ["/own.json"]\n}\n'
-    watched = Watched({**{str(each): AUTHS for each in STANDARD}, "/own.json": b"{}"})
+    watched = Watched({**{str(path): AUTHS for path in STANDARD}, "/own.json": b"{}"})
     assert store_of(read_config(named), watched).find("r.test", "a/b").credential is None
     assert watched.seen == ["/own.json"]
 

@@ -31,14 +31,14 @@ def test_each_group_of_arguments_makes_its_credential(read_config: ReadConfig) -
         + block('docker_credentials_helper = "h"', label='"s.test"')
         + block('username = ""', 'password = "hidden"', label='"t.test"')
     )
-    basic, token, helper, useless = (each.credential for each in config.oci_credentials)
+    basic, token, helper, useless = (credential.credential for credential in config.oci_credentials)
     assert isinstance(basic, BasicCredential)
     assert (basic.username, basic.password.expose()) == ("u", "1")
     assert isinstance(token, TokenCredential)
     assert (token.access_token.expose(), token.refresh_token.expose()) == ("a", "r")
     assert helper == HelperCredential(name="h")
     assert useless == UselessCredential(message="the oci_credentials block has an empty username")
-    assert [each.origin.line for each in config.oci_credentials] == [1, 5, 9, 12]
+    assert [credential.origin.line for credential in config.oci_credentials] == [1, 5, 9, 12]
     assert (config.oci_credentials[0].prefix.domain, config.oci_credentials[0].prefix.path) == ("r.test:50", "team/x")
     assert config.diagnostics == ()
 
@@ -72,7 +72,10 @@ def test_a_block_that_cannot_be_used_is_dropped(read_config: ReadConfig, text: s
 def test_of_two_blocks_with_one_label_the_first_is_used(read_config: ReadConfig) -> None:
     text = block('username = "u"', 'password = "p"')
     config = read_config(text, text.replace('"u"', '"v"') + text.replace("r.test", "R.test"))
-    assert [str(each.origin) for each in config.oci_credentials] == ["/home/.tofurc:1", "/home/.terraform.d/a.tfrc:5"]
+    assert [str(credential.origin) for credential in config.oci_credentials] == [
+        "/home/.tofurc:1",
+        "/home/.terraform.d/a.tfrc:5",
+    ]
     (found,) = config.diagnostics
     assert str(found) == (
         "/home/.terraform.d/a.tfrc:1: there is an oci_credentials block for “r.test” at /home/.tofurc:1 already,"
@@ -98,7 +101,7 @@ def test_of_two_blocks_with_one_label_the_first_is_used(read_config: ReadConfig)
 )
 def test_json_blocks_have_one_label_too(read_config: ReadConfig, text: str, labels: list[str]) -> None:
     config = read_config(text)
-    assert [each.label for each in config.oci_credentials] == labels
+    assert [credential.label for credential in config.oci_credentials] == labels
     assert bool(config.diagnostics) is not bool(labels)
 
 

@@ -138,7 +138,10 @@ def test_a_file_is_read_as_the_clients_read_json() -> None:
     )
     found = parse_docker_file(text.encode(), path="/f.json")
     credentials = [entry.credential for entry in found.auths]
-    assert [isinstance(each, BasicCredential) and each.password.expose() for each in credentials] == ["a:b", "p"]
+    assert [isinstance(credential, BasicCredential) and credential.password.expose() for credential in credentials] == [
+        "a:b",
+        "p",
+    ]
     assert (found.helpers, found.store) == ((("r.test", "c"),), "")
 
 

@@ -36,7 +36,7 @@ def methods(config: CliConfig) -> tuple[Method, ...]:
 
 
 def complaints(config: CliConfig) -> list[tuple[int, str]]:
-    return [(each.origin.line, each.message) for each in config.diagnostics]
+    return [(diagnostic.origin.line, diagnostic.message) for diagnostic in config.diagnostics]
 
 
 def test_methods_keep_their_order_their_values_and_their_lines(read_config: ReadConfig) -> None:
@@ -67,7 +67,7 @@ def test_methods_keep_their_order_their_values_and_their_lines(read_config: Read
     assert (network.url, network.trust_all_hashes, network.download_retry_count) == ("https://m.test/p/", True, 4)
     assert oci.template.text == "r.test/${namespace}/${type}"
     assert direct.download_retry_count == 0
-    assert [str(each) for each in direct.exclude] == ["example.test/*/*", "acme/plain"]
+    assert [str(pattern) for pattern in direct.exclude] == ["example.test/*/*", "acme/plain"]
     assert [each.selects(PLAIN) for each in methods(config)] == [True, True, False, False]
     ((address, override),) = installation(config).dev_overrides.items()
     assert (str(address), override.value, override.origin.line) == (
@@ -189,7 +189,7 @@ def test_a_template_that_lockwarden_does_not_expand_is_kept_with_a_warning(read_
     (mirror,) = methods(config)
     assert isinstance(mirror, OciMirror)
     assert mirror.template.unsupported
-    assert [each.severity for each in config.diagnostics] == [Severity.WARNING]
+    assert [diagnostic.severity for diagnostic in config.diagnostics] == [Severity.WARNING]
 
 
 @pytest.mark.parametrize(
@@ -206,9 +206,9 @@ def test_json_is_understood_only_in_the_forms_that_the_clients_understand(
     read_config: ReadConfig, text: str, severities: list[str], found: list[type] | None
 ) -> None:
     config = read_config(text)
-    assert [each.severity.value for each in config.diagnostics] == severities
+    assert [diagnostic.severity.value for diagnostic in config.diagnostics] == severities
     block = config.provider_installation
-    assert (block and [type(each) for each in block.methods]) == found
+    assert (block and [type(method) for method in block.methods]) == found
 
 
 def network(url: str) -> str:
@@ -230,8 +230,8 @@ def test_a_mirror_is_asked_where_the_clients_ask(read_config: ReadConfig, url: s
     (method,) = config.provider_installation.methods
     assert isinstance(method, NetworkMirror)
     assert method.base_url == base
-    assert [each.hint for each in config.diagnostics] == ([hint] if hint else [])
-    assert not any(each.severity is Severity.ERROR for each in config.diagnostics)
+    assert [diagnostic.hint for diagnostic in config.diagnostics] == ([hint] if hint else [])
+    assert not any(diagnostic.severity is Severity.ERROR for diagnostic in config.diagnostics)
 
 
 @pytest.mark.parametrize("url", ["https://a.test ", " https://a.test/", "https://a.test/\\t"])

@@ -59,13 +59,13 @@ def test_a_pattern_without_a_host_means_the_registry_of_each_client_that_reads_t
         text = with_mirror(str(tmp_path), f'    {which} = ["acme/*"]\n')
         config = loaded(tmp_path, name, text, variable=variable)
         (method,) = effective_installation(config, surroundings(tmp_path, {})).methods
-        assert {each for each in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(each)} == expected
+        assert {address for address in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(address)} == expected
         assert (BOTH in selection_words(method)) is (len(clients) == 2)
         # As the client has it that is known to read it; of one that reads the file alone there is one reading.
         for reader, own in ((Client.OPENTOFU, TOFU), (Client.TERRAFORM, TERRAFORM)):
             meant = {own} if len(clients) == 2 else clients
             read = meant if which == "include" else {TOFU, TERRAFORM, ELSEWHERE} - meant
-            assert {each for each in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(each, reader)} == read
+            assert {address for address in (TOFU, TERRAFORM, ELSEWHERE) if method.selects(address, reader)} == read
 
 
 @pytest.mark.parametrize(("name", "clients"), [(".tofurc", {TOFU}), (".terraformrc", {TOFU, TERRAFORM})])
@@ -91,7 +91,7 @@ def test_that_terraform_does_not_take_an_oci_mirror_is_told_where_it_reads_the_f
 ) -> None:
     template = "reg.example.test/${hostname}/${namespace}/${type}"
     text = f'provider_installation {{\n  oci_mirror {{\n    repository_template = "{template}"\n  }}\n}}\n'
-    found = [(each.severity, each.message) for each in loaded(tmp_path, name, text).diagnostics]
+    found = [(diagnostic.severity, diagnostic.message) for diagnostic in loaded(tmp_path, name, text).diagnostics]
     words = "OpenTofu alone knows oci_mirror: Terraform reports an error in this file and goes on without the method"
     assert found == ([(Severity.NOTE, words)] if told else [])
 
@@ -123,12 +123,12 @@ def test_a_mirrors_folder_that_is_not_there_is_told(tmp_path: Path, path: str, h
     (tmp_path / "work" / "mirror" / "file").touch()
     (tmp_path / "work" / "mirror" / "link").symlink_to("nowhere")
     found = loaded(tmp_path, ".tofurc", with_mirror(path)).diagnostics
-    assert [each.hint for each in found] == ([] if hint is None else [hint])
-    assert all(each.message.startswith(f"there is no folder {path}") or "\\u" in path for each in found)
-    assert all(each.origin.line == 2 for each in found)
+    assert [diagnostic.hint for diagnostic in found] == ([] if hint is None else [hint])
+    assert all(diagnostic.message.startswith(f"there is no folder {path}") or "\\u" in path for diagnostic in found)
+    assert all(diagnostic.origin.line == 2 for diagnostic in found)
     something = path in {"mirror/file", "mirror/link"}
-    assert all(("the clients find nothing in it" in each.message) is something for each in found)
-    assert all(("the clients fail for every provider" in each.message) is not something for each in found)
+    assert all(("the clients find nothing in it" in diagnostic.message) is something for diagnostic in found)
+    assert all(("the clients fail for every provider" in diagnostic.message) is not something for diagnostic in found)
 
 
 def test_a_folder_of_which_nothing_can_be_known_is_no_complaint(tmp_path: Path) -> None:

@@ -49,9 +49,9 @@ def test_configured_methods_serve_in_their_order(read_config: ReadConfig, tmp_pa
     )
     installation = effective_installation(config, around(tmp_path))
     assert not installation.implied
-    assert [type(each) for each in installation.methods if serves(each, PLAIN)] == [FilesystemMirror, Direct]
-    assert [type(each) for each in installation.methods if serves(each, OTHER)] == [Direct]
-    assert [(each.serves, each.words) for each in who_serves(installation, OTHER)] == [
+    assert [type(method) for method in installation.methods if serves(method, PLAIN)] == [FilesystemMirror, Direct]
+    assert [type(method) for method in installation.methods if serves(method, OTHER)] == [Direct]
+    assert [(served_by.serves, served_by.words) for served_by in who_serves(installation, OTHER)] == [
         (False, "filesystem mirror /m (/home/.tofurc:2)"),
         (False, "network mirror https://m.test/ (/home/.tofurc:6)"),
         (True, "origin registries (direct) (/home/.tofurc:10)"),
@@ -61,7 +61,7 @@ def test_configured_methods_serve_in_their_order(read_config: ReadConfig, tmp_pa
 def test_an_empty_block_serves_nothing(read_config: ReadConfig, tmp_path: Path) -> None:
     package(tmp_path / "work/terraform.d/plugins")
     installation = effective_installation(read_config("provider_installation {}"), around(tmp_path))
-    assert not any(serves(each, PLAIN) for each in installation.methods)
+    assert not any(serves(method, PLAIN) for method in installation.methods)
 
 
 def test_without_a_block_existing_folders_come_first_and_keep_their_providers(
@@ -71,28 +71,31 @@ def test_without_a_block_existing_folders_come_first_and_keep_their_providers(
     (tmp_path / "home/.terraform.d/plugins").mkdir(parents=True)
     installation = effective_installation(read_config(""), around(tmp_path))
     assert installation.implied
-    assert [each.path for each in installation.methods if isinstance(each, FilesystemMirror)] == [
+    assert [method.path for method in installation.methods if isinstance(method, FilesystemMirror)] == [
         str(tmp_path / "home/.terraform.d/plugins"),
         str(tmp_path / "share/terraform/plugins"),
     ]
-    assert [type(each) for each in installation.methods if serves(each, PLAIN)] == [FilesystemMirror, FilesystemMirror]
-    assert [type(each) for each in installation.methods if serves(each, OTHER)] == [
+    assert [type(method) for method in installation.methods if serves(method, PLAIN)] == [
+        FilesystemMirror,
+        FilesystemMirror,
+    ]
+    assert [type(method) for method in installation.methods if serves(method, OTHER)] == [
         FilesystemMirror,
         FilesystemMirror,
         Direct,
     ]
-    assert [str(each.origin) for each in installation.methods] == ["the default"] * 3
+    assert [str(method.origin) for method in installation.methods] == ["the default"] * 3
 
 
 def test_nothing_implied_leaves_the_origin_registries() -> None:
     installation = implied_installation([])
-    assert [type(each) for each in installation.methods if serves(each, PLAIN)] == [Direct]
+    assert [type(method) for method in installation.methods if serves(method, PLAIN)] == [Direct]
 
 
 @pytest.mark.parametrize("held", [True, False])
 def test_what_a_folder_holds_may_come_from_elsewhere(held: bool) -> None:
     installation = implied_installation([PurePosixPath("/m")])
-    assert sum(serves(each, PLAIN, holds=lambda _, __: held) for each in installation.methods) == (1 if held else 2)
+    assert sum(serves(method, PLAIN, holds=lambda _, __: held) for method in installation.methods) == (1 if held else 2)
 
 
 def test_a_folder_that_cannot_be_read_holds_nothing(tmp_path: Path) -> None:
@@ -104,4 +107,4 @@ def test_a_folder_that_cannot_be_read_holds_nothing(tmp_path: Path) -> None:
 
 def test_a_folder_whose_name_no_system_takes_is_not_there(read_config: ReadConfig, tmp_path: Path) -> None:
     surroundings = replace(around(tmp_path), environ={"XDG_DATA_DIRS": f"/{'x' * 5000}:/a\0b", "HOME": "/nonexistent"})
-    assert [type(each) for each in effective_installation(read_config(""), surroundings).methods] == [Direct]
+    assert [type(method) for method in effective_installation(read_config(""), surroundings).methods] == [Direct]

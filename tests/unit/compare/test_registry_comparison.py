@@ -54,7 +54,7 @@ def one(platform: Platform, zh_seed: str, h1_seed: str = "", *, fingerprint: str
         (name, reported(platform)),
     ]
     if h1_seed:
-        seen += [(each, computed(platform, package_zh=name)) for each in (name, h1(h1_seed))]
+        seen += [(hash_, computed(platform, package_zh=name)) for hash_ in (name, h1(h1_seed))]
     packages = [package(platform, zh=name, h1=h1(h1_seed), promised=[name])] if h1_seed else []
     return answer(ORIGIN, *seen, platforms=[platform], lists=[zh_list(name)], packages=packages)
 
@@ -73,14 +73,14 @@ def compared(first: SourceAnswer, second: SourceAnswer, *hashes: Hash) -> Regist
 
 
 def standings(made: RegistryComparison) -> dict[str, PackageComparison]:
-    return {str(each.platform): each.standing for each in made.packages}
+    return {str(compared_package.platform): compared_package.standing for compared_package in made.packages}
 
 
 def test_the_same_bytes_signed_by_the_same_key_are_the_same() -> None:
     made = compared(BOTH, BOTH, *AMD)
     assert (made.there, made.platforms, made.signers) == (Likeness.SAME,) * 3
     assert set(standings(made).values()) == {PackageComparison.SAME_BYTES}
-    assert [each.standing for each in made.hashes] == [Likeness.SAME, Likeness.SAME]
+    assert [hash_.standing for hash_ in made.hashes] == [Likeness.SAME, Likeness.SAME]
     assert made.exit_code is ExitCode.NOTHING_TO_OBJECT
     assert (made.first.host, made.second.host) == ("registry.example.test", "other.example.test")
     assert str(made.version) == "1.2.3"
@@ -147,18 +147,18 @@ def test_a_registry_that_is_not_among_the_sources_was_not_asked() -> None:
         for address, made in ((ADDRESS, None), (OTHER, audit(address=OTHER)))
     ]
     made = compare_registries(reviews[0], reviews[1], ADDRESS)
-    for each in (made.first, made.second):
-        assert (each.outcome, each.detail) == (Outcome.NOT_ASKED, "it is not among the sources")
-        assert (each.platforms, each.signers, each.zh) == (None, frozenset(), {})
+    for registry in (made.first, made.second):
+        assert (registry.outcome, registry.detail) == (Outcome.NOT_ASKED, "it is not among the sources")
+        assert (registry.platforms, registry.signers, registry.zh) == (None, frozenset(), {})
     assert made.exit_code is ExitCode.INCOMPLETE
 
 
 def test_a_locked_hash_holds_where_it_is_confirmed_at_both() -> None:
     rebuilt = one(LINUX, "rebuilt", "rebuilt")
     made = compared(BOTH, rebuilt, *AMD, zh("rebuilt"), zh("darwin_arm64"))
-    assert [each.standing for each in made.hashes] == [Likeness.OTHER] * 4
+    assert [hash_.standing for hash_ in made.hashes] == [Likeness.OTHER] * 4
     unlooked = compared(one(LINUX, "a", "linux_amd64"), one(LINUX, "b"), h1("linux_amd64"))
-    assert [each.standing for each in unlooked.hashes] == [Likeness.UNKNOWN]
+    assert [hash_.standing for hash_ in unlooked.hashes] == [Likeness.UNKNOWN]
     assert unlooked.exit_code is ExitCode.FINDINGS
 
 
@@ -166,7 +166,7 @@ def test_a_locked_hash_holds_where_it_is_confirmed_at_both() -> None:
 def test_an_h1_holds_where_its_package_is_listed_at_the_other_without_a_second_download(turned: bool) -> None:
     sides = [one(LINUX, "a", "x"), one(LINUX, "a")]
     made = compared(*reversed(sides) if turned else sides, h1("x"))
-    assert [(each.same_package, each.standing) for each in made.hashes] == [(True, Likeness.SAME)]
+    assert [(hash_.same_package, hash_.standing) for hash_ in made.hashes] == [(True, Likeness.SAME)]
     assert made.exit_code is ExitCode.NOTHING_TO_OBJECT
 
 

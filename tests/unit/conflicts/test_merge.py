@@ -47,7 +47,10 @@ class TestOneVersion:
         (provider,) = made.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, *ARM}
-        left = {each.row.hash: (each.sides, each.row.verdict.value, each.other_version) for each in provider.left_out}
+        left = {
+            out_hash.row.hash: (out_hash.sides, out_hash.row.verdict.value, out_hash.other_version)
+            for out_hash in provider.left_out
+        }
         assert left == {
             STRANGE: (("ours", "theirs"), "unexplained", False),
             OLD: (("ours",), "disowned", False),
@@ -109,7 +112,7 @@ class TestOneVersion:
 
     def test_the_same_block_twice_becomes_one(self) -> None:
         made = resolution_of(HEADER + entry_text(*AMD) + entry_text(*AMD), NOW)
-        assert [each.address for each in made.providers] == [ADDRESS]
+        assert [provider.address for provider in made.providers] == [ADDRESS]
         assert made.next_lock_file(SECOND_READER).decode() == HEADER + entry_text(*AMD)
 
 
@@ -151,8 +154,8 @@ class TestVersions:
         (provider,) = resolution_of(conflict(self.OURS, self.THEIRS), THEN, NEXT).providers
         assert provider.entry is not None
         assert (provider.entry.hash_set, provider.entry.constraints) == (frozenset(AMD), "~> 1.3")
-        assert {each.row.hash for each in provider.left_out} == {OLD, h1("older")}
-        assert all(each.other_version for each in provider.left_out)
+        assert {out_hash.row.hash for out_hash in provider.left_out} == {OLD, h1("older")}
+        assert all(out_hash.other_version for out_hash in provider.left_out)
         assert not provider.open
 
     def test_a_platform_that_loses_its_h1_is_told(self) -> None:
@@ -176,7 +179,7 @@ class TestWholeFiles:
         made = resolution_of(
             conflict(entry_text(*AMD), entry_text(*ARM), strange), NOW, audit(origin_with(LINUX), address=GADGET)
         )
-        assert [each.address for each in made.alike] == [GADGET]
+        assert [provider.address for provider in made.alike] == [GADGET]
         assert strange in made.next_lock_file(SECOND_READER).decode()
 
     def test_a_provider_of_one_side_is_kept_as_far_as_it_is_confirmed(self) -> None:
@@ -192,7 +195,7 @@ class TestWholeFiles:
         made = resolved_of(conflict(entry_text(STRANGE), entry_text(OLD)), NOW)
         assert made.after is None
         assert made.path == made.resolution.conflict.path
-        assert [each.address for each in made.resolution.unresolved] == [ADDRESS]
+        assert [provider.address for provider in made.resolution.unresolved] == [ADDRESS]
         assert made.resolution.entries == ()
         assert made.exit_code is ExitCode.FINDINGS
 

@@ -38,7 +38,7 @@ def lacks(source: SourceRef, *, stage: Stage | None = None, unlisted: Unlisted |
 
 
 def chain(*said: SourceAnswer, client: Client = Client.OPENTOFU) -> ChainVerdict:
-    together = replace(audit(*said), chain=tuple(each.source.id for each in said))
+    together = replace(audit(*said), chain=tuple(result.source.id for result in said))
     (verdict,) = chain_of(locked(*LOCKED), together, settings=ClientSettings(client=client), platforms=[LINUX])
     return verdict
 

@@ -145,8 +145,8 @@ def test_hashes_of_other_platforms_alone_are_refused_and_named(said: SourceAnswe
 
 def test_many_other_platforms_are_named_in_part() -> None:
     names = [Platform("os", str(number)) for number in range(7)]
-    packages = [THIS, *(archive(str(each), each) for each in names)]
-    said = cell(answer(ORIGIN, packages=packages), *(zh(str(each)) for each in names))
+    packages = [THIS, *(archive(str(name), name) for name in names)]
+    said = cell(answer(ORIGIN, packages=packages), *(zh(str(name)) for name in names))
     assert said.reason.endswith("locked: os_0, os_1, os_2, os_3, os_4 and 2 more")
 
 

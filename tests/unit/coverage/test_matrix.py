@@ -39,7 +39,7 @@ def hashes_of(*platforms: Platform) -> tuple[Hash, ...]:
 
 
 def mirror(*platforms: Platform) -> SourceAnswer:
-    return answer(MIRROR, packages=[archive(str(each), each) for each in platforms], platforms=platforms)
+    return answer(MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms)
 
 
 def test_rows_are_platforms_by_popularity_and_columns_sources_in_their_order() -> None:
@@ -89,7 +89,7 @@ def test_what_holds_everywhere_is_said_once() -> None:
     assert matrix(origin_with(*EVERY), hashes=()).summary == (
         "would take any package, on every platform asked, from every source"
     )
-    zips = tuple(zh(str(each)) for each in EVERY)
+    zips = tuple(zh(str(platform)) for platform in EVERY)
     assert matrix(origin_with(*EVERY), hashes=zips).summary == (
         "init would have to add an h1 on every platform asked, from every source"
     )

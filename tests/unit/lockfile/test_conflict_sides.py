@@ -43,7 +43,9 @@ def between(ours: str, theirs: str) -> str:
 
 def locked(found: ConflictedLockFile) -> dict[str, list[tuple[str, str, int]]]:
     return {
-        side.name: [(each.address.type, str(each.version), each.line) for each in side.lock_file.providers]
+        side.name: [
+            (provider.address.type, str(provider.version), provider.line) for provider in side.lock_file.providers
+        ]
         for side in found.sides
     }
 
@@ -54,8 +56,8 @@ class TestSides:
         found = found_in(HEADER + between(ours, theirs))
         assert found.kind is ConflictKind.MARKERS
         assert locked(found) == {"ours": [("widget", "1.2.3", 5)], "theirs": [("widget", "1.3.0", 14)]}
-        assert [each.label for each in found.sides] == ["HEAD", "topic"]
-        assert [each.line for each in found.sides[1].lock_file.providers[0].hashes] == [17, 18]
+        assert [side.label for side in found.sides] == ["HEAD", "topic"]
+        assert [hash_.line for hash_ in found.sides[1].lock_file.providers[0].hashes] == [17, 18]
 
     def test_a_conflict_that_cuts_through_a_block(self) -> None:
         lines = entry_text(*OLD).splitlines(keepends=True)
@@ -72,11 +74,11 @@ class TestSides:
             "block-1": [("widget", "1.2.3", 4), ("gadget", "1.2.3", 12)],
             "block-2": [("widget", "1.3.0", 16)],
         }
-        assert [each.layer for each in found.sides] == [1, 2]
+        assert [side.layer for side in found.sides] == [1, 2]
 
     def test_a_side_may_have_a_provider_twice(self) -> None:
         found = found_in(HEADER + between(entry_text(*OLD) + entry_text(*NEW), entry_text(*NEW)))
-        assert [each.name for each in found.sides] == ["ours", "ours-2", "theirs"]
+        assert [side.name for side in found.sides] == ["ours", "ours-2", "theirs"]
 
     def test_the_client_is_the_one_that_is_named_or_that_a_side_names(self) -> None:
         terraform = HEADER.replace("tofu", "terraform")
@@ -128,17 +130,17 @@ class TestStages:
     def test_it_tells_what_a_side_was_of_which_git_merged_the_version_line(self) -> None:
         ours = HEADER + entry_text(*OLD)
         theirs = HEADER + entry_text(*NEW, version="1.3.0")
-        rows = [f'    "{each}",\n' for each in sorted((*OLD, *NEW))]
+        rows = [f'    "{hash_}",\n' for hash_ in sorted((*OLD, *NEW))]
         merged = HEADER + entry_text(*OLD, *NEW, version="1.3.0")
         for row in rows:
             merged = merged.replace(row, "")
-        own = [[row for row in rows if row.split('"')[1] in {str(each) for each in side}] for side in (OLD, NEW)]
+        own = [[row for row in rows if row.split('"')[1] in {str(hash_) for hash_ in side}] for side in (OLD, NEW)]
         merged = merged.replace("  hashes = [\n", "  hashes = [\n" + between("".join(own[0]), "".join(own[1])))
         found = found_in(merged)
         assert locked(found)["ours"] == [("widget", "1.3.0", 4)]
         told = with_stages(found, ours.encode(), theirs.encode(), second_reader=SECOND_READER)
         assert locked(told) == {"ours": [("widget", "1.2.3", 4)], "theirs": [("widget", "1.3.0", 4)]}
-        assert [each.line for each in told.sides[0].lock_file.providers[0].hashes] == [8, 9]
+        assert [hash_.line for hash_ in told.sides[0].lock_file.providers[0].hashes] == [8, 9]
 
     def test_what_somebody_wrote_since_stays(self) -> None:
         by_hand = HEADER + between(entry_text(*OLD, zh("by hand")), entry_text(*NEW)) + entry_text(address=GADGET)

@@ -366,4 +366,6 @@ def test_a_lock_file_with_a_block_of_the_configuration_in_it_is_told_line_by_lin
     text = 'provider "example.test/acme/widget" {\n  version = "1.0.0"\n}\nlocals {\n}\n'
     with pytest.raises(LockFileInvalidError) as caught:
         parse(text.encode(), path="x")
-    assert [(each.line, each.summary) for each in caught.value.diagnostics] == [(4, "Unsupported block type")]
+    assert [(diagnostic.line, diagnostic.summary) for diagnostic in caught.value.diagnostics] == [
+        (4, "Unsupported block type")
+    ]

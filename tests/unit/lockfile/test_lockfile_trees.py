@@ -13,9 +13,9 @@ NAME = ".terraform.lock.hcl"
 
 
 def put(top: Path, *folders: str) -> None:
-    for each in folders:
-        (top / each).mkdir(parents=True, exist_ok=True)
-        (top / each / NAME).write_text("")
+    for folder in folders:
+        (top / folder).mkdir(parents=True, exist_ok=True)
+        (top / folder / NAME).write_text("")
 
 
 def found(top: Path) -> list[str]:

@@ -41,8 +41,8 @@ def test_no_link_is_followed_and_nothing_is_waited_for(tmp_path: Path) -> None:
     elsewhere.mkdir()
     (elsewhere / "HEAD").write_text(COMMIT)
     linked, waiting = tmp_path / "linked", tmp_path / "waiting"
-    for each in (linked, waiting):
-        each.mkdir()
+    for path in (linked, waiting):
+        path.mkdir()
     (linked / ".git").symlink_to(elsewhere)
     assert installed_commit(linked) == ""
     (waiting / ".git" / "HEAD").mkdir(parents=True)

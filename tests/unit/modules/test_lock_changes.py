@@ -45,7 +45,7 @@ def test_what_a_change_writes_is_told_and_what_the_base_did_is_not(
     expected: tuple[LockChangeKind, LockedModule | None, LockedModule | None] | None,
 ) -> None:
     found = changes_of_lock(lock(*now), tip=lock(*tip), left=[lock(*left)])
-    assert {key: (each.kind, each.before, each.after) for key, each in found.items()} == (
+    assert {key: (change.kind, change.before, change.after) for key, change in found.items()} == (
         {} if expected is None else {KEY: expected}
     )
 

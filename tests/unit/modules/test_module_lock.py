@@ -39,8 +39,8 @@ def test_what_is_written_is_what_is_read() -> None:
     data = with_modules(ModuleLock(), [ENTRY, odd])
     lock = read_module_lock(data)
     assert data.startswith(b"# What the sources")
-    assert [(each.source, each.version, each.files) for each in lock.modules] == [
-        (each.source, each.version, each.files) for each in (ENTRY, odd)
+    assert [(module.source, module.version, module.files) for module in lock.modules] == [
+        (module.source, module.version, module.files) for module in (ENTRY, odd)
     ]
     found = lock.of(ENTRY.source, "")
     assert found is not None
@@ -52,9 +52,9 @@ def test_what_is_written_is_what_is_read() -> None:
 
 
 def test_the_h1_is_that_of_a_folder() -> None:
-    one = LockedModule(source="s", files=(("main.tf", EMPTY),), by="x", at=AT)
+    module = LockedModule(source="s", files=(("main.tf", EMPTY),), by="x", at=AT)
     # printf '%s  main.tf\n' e3b0…b855 | sha256sum | xxd -r -p | base64
-    assert one.h1 == "h1:pJD3aUk3bGbSs6MiKa2SE8/BRpB8ivYT3qnv2XDZ2GU="
+    assert module.h1 == "h1:pJD3aUk3bGbSs6MiKa2SE8/BRpB8ivYT3qnv2XDZ2GU="
 
 
 GOOD = with_modules(ModuleLock(), [ENTRY]).decode()
@@ -82,7 +82,7 @@ def test_whatever_is_wrong_is_refused(before: str, after: str, says: str) -> Non
     assert before in GOOD
     with pytest.raises(ModuleLockError) as caught:
         read_module_lock(GOOD.replace(before, after, 1).encode())
-    assert any(says in each.message for each in caught.value.diagnostics), caught.value.diagnostics
+    assert any(says in diagnostic.message for diagnostic in caught.value.diagnostics), caught.value.diagnostics
 
 
 def test_an_entry_that_could_not_be_read_is_not_written() -> None:
@@ -125,7 +125,7 @@ def test_an_entry_takes_the_place_of_the_one_that_its_source_has(line_end: str) 
     pieces = text.split("a" * 40)
     wanted = ("a" * 40).join([pieces[0], pieces[1] + "b" * 40 + pieces[2], pieces[3]])
     assert after.decode().startswith(wanted.replace("\n", line_end))
-    assert [each.source for each in read_module_lock(after).modules] == ["x", "y", "z", "w"]
+    assert [module.source for module in read_module_lock(after).modules] == ["x", "y", "z", "w"]
 
 
 def test_a_block_whose_end_cannot_be_told_is_not_replaced() -> None:

@@ -25,7 +25,7 @@ def diff(before: dict[str, bytes], after: dict[str, bytes]) -> PackageDiff:
 def test_files_come_go_and_change_and_the_same_are_counted() -> None:
     found = diff({"a": b"1\n2\n", "b": b"x\n", "c": b"c\n"}, {"a": b"1\n3\n", "c": b"c\n", "d": b"d\n"})
     assert (found.before, found.after, found.alike, found.left_out) == ("old", "new", 1, 0)
-    assert [(each.path, each.change, each.lines) for each in found.files] == [
+    assert [(file.path, file.change, file.lines) for file in found.files] == [
         ("a", FileChange.CHANGED, ("@@ -1,2 +1,2 @@", " 1", "-2", "+3")),
         ("b", FileChange.REMOVED, ("@@ -1 +0,0 @@", "-x")),
         ("d", FileChange.ADDED, ("@@ -0,0 +1 @@", "+d")),
@@ -43,8 +43,8 @@ def test_a_missing_line_feed_at_the_end_is_a_difference_that_nothing_can_imitate
 def test_what_is_no_text_or_too_large_has_its_sizes_and_digests_and_a_reason() -> None:
     large = b"x" * (MAX_TEXT + 1)
     found = diff({"a": b"\0", "b": b"\xff", "c": b"x"}, {"a": b"x", "b": b"x", "c": large})
-    assert [each.not_shown for each in found.files] == ["it is no text", "it is no text", "it is too large"]
-    assert all(each.lines == () for each in found.files)
+    assert [file_diff.not_shown for file_diff in found.files] == ["it is no text", "it is no text", "it is too large"]
+    assert all(file_diff.lines == () for file_diff in found.files)
     after = found.files[2].after
     assert after is not None
     assert (after.size, after.content, len(after.digest)) == (MAX_TEXT + 1, None, 64)
@@ -60,7 +60,7 @@ def test_there_are_limits_and_what_goes_beyond_is_counted() -> None:
     assert file.lines[-1].endswith("x… (101 more characters)")
     many = diff({}, {f"{place:04}": b"x\n" * 600 for place in range(MAX_FILES + 2)})
     assert (len(many.files), many.left_out) == (MAX_FILES, 2)
-    assert sum(len(each.lines) for each in many.files) == MAX_ALL_LINES
+    assert sum(len(file_diff.lines) for file_diff in many.files) == MAX_ALL_LINES
     assert many.files[-1].not_shown == "there are more lines than are shown"
 
 
@@ -72,8 +72,11 @@ def test_two_files_that_are_made_to_be_slow_to_compare_are_not_compared_line_by_
 
 
 def test_another_mode_alone_is_a_change_of_its_own() -> None:
-    one, other = (PackageFile(digest="a" * 64, size=1, content=b"x", mode=mode) for mode in (0o644, 0o755))
-    old, new = (PackageTree(name=name, files={"a": each}) for name, each in (("old", one), ("new", other)))
+    package_file, other = (PackageFile(digest="a" * 64, size=1, content=b"x", mode=mode) for mode in (0o644, 0o755))
+    old, new = (
+        PackageTree(name=name, files={"a": package_file})
+        for name, package_file in (("old", package_file), ("new", other))
+    )
     (file,) = package_diff(old, new).files
     assert (file.change, file.lines, file.not_shown) == (FileChange.MODE_CHANGED, (), "")
     assert package_diff(old, old).files == ()

@@ -17,12 +17,12 @@ SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'
 def listed(text: str, name: str = "main.tf", *, test: bool = False) -> list[ListedCall]:
     body = read_body(text, in_json=name.endswith(".json"))
     calls = calls_of([CallsFile(path=name, file=f"/x/{name}", body=body, test=test)])
-    return [ListedCall(key=each.name, call=each, classified=each.classified("registry.opentofu.org")) for each in calls]
+    return [ListedCall(key=call.name, call=call, classified=call.classified("registry.opentofu.org")) for call in calls]
 
 
 def pinned(text: str, sources: dict[str, str], name: str = "main.tf", *, test: bool = False) -> PinnedFile:
     calls = listed(text, name, test=test)
-    return pinned_file(text.encode(), [(each, sources[each.key]) for each in calls if each.key in sources])
+    return pinned_file(text.encode(), [(call, sources[call.key]) for call in calls if call.key in sources])
 
 
 def test_two_modules_of_one_source_are_pinned_each_at_its_place() -> None:

@@ -39,17 +39,22 @@ def listed(top: Path, data_folder: str = "", limits: Limits = LIMITS) -> ModuleL
 
 
 def keys(found: ModuleListing) -> list[str]:
-    return [each.key for each in found.calls]
+    return [listed_call.key for listed_call in found.calls]
 
 
 def told(found: ModuleListing) -> list[str]:
-    return [f"{each.path}:{each.line}: {each.message}" for each in found.problems]
+    return [f"{problem.path}:{problem.line}: {problem.message}" for problem in found.problems]
 
 
 def manifest(*entries: tuple[str, str, str, str]) -> str:
     names = ("Key", "Source", "Version", "Dir")
     return json.dumps(
-        {"Modules": [{"Key": "", "Source": "", "Dir": "."}, *(dict(zip(names, each, strict=True)) for each in entries)]}
+        {
+            "Modules": [
+                {"Key": "", "Source": "", "Dir": "."},
+                *(dict(zip(names, entry, strict=True)) for entry in entries),
+            ]
+        }
     )
 
 
@@ -67,10 +72,14 @@ def test_calls_of_local_modules_follow_the_call_of_the_module(top: Path) -> None
     (top / "common" / "folder.tf").mkdir()
     found = listed(top)
     assert keys(found) == ["one", "far", "two", "r", "one.inner", "two.inner"]
-    assert [each.folder for each in found.calls if each.key == "one.inner"] == ["common/inner"]
-    assert [(each.call.path, each.call.line) for each in found.calls if each.key == "two"] == [("root/b.tf", 2)]
+    assert [listed_call.folder for listed_call in found.calls if listed_call.key == "one.inner"] == ["common/inner"]
+    assert [
+        (listed_call.call.path, listed_call.call.line) for listed_call in found.calls if listed_call.key == "two"
+    ] == [("root/b.tf", 2)]
     assert (found.problems, found.client) == ((), Client.OPENTOFU)
-    assert [each.installed for each in found.calls if each.key == "far"] == [InstalledState.NOT_INSTALLED]
+    assert [listed_call.installed for listed_call in found.calls if listed_call.key == "far"] == [
+        InstalledState.NOT_INSTALLED
+    ]
 
 
 def test_the_lock_file_tells_the_client_and_so_the_registry(top: Path) -> None:
@@ -120,8 +129,8 @@ def test_installed_modules_are_read_where_the_client_says_that_they_lie(top: Pat
         },
     )
     found = listed(top)
-    by_key = {each.key: each for each in found.calls}
-    assert {key: each.installed for key, each in by_key.items()} == {
+    by_key = {listed_call.key: listed_call for listed_call in found.calls}
+    assert {key: listed_call.installed for key, listed_call in by_key.items()} == {
         "r": InstalledState.INSTALLED,
         "r.up": None,
         "r.out": None,
@@ -152,7 +161,10 @@ def test_the_whole_package_lies_where_the_client_puts_it_or_above_the_sub_direct
             "root/elsewhere/y/main.tf": "",
         },
     )
-    packages = {each.key: Path(each.package).relative_to(top / "root").as_posix() for each in listed(top).calls}
+    packages = {
+        listed_call.key: Path(listed_call.package).relative_to(top / "root").as_posix()
+        for listed_call in listed(top).calls
+    }
     assert packages == {"r": ".terraform/modules/r", "s": "elsewhere", "t": "elsewhere/y"}
 
 

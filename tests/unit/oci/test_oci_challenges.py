@@ -11,7 +11,7 @@ BEARER = {"realm": "https://auth.test/token", "service": "r.test", "scope": "rep
 
 
 def told(header: str) -> list[tuple[str, dict[str, str]]]:
-    return [(each.scheme, dict(each.parameters)) for each in challenges_in(header)]
+    return [(challenge.scheme, dict(challenge.parameters)) for challenge in challenges_in(header)]
 
 
 @pytest.mark.parametrize(

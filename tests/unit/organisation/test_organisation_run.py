@@ -47,8 +47,8 @@ def test_no_repository_takes_the_name_of_another_one_at_a_revision() -> None:
     assert [each.lock_file.path for each in audited if each.lock_file is not None] == names
     results = RunResult(sources=(), files=tuple(FileResult(path=name, review=well()) for name in names))
     made = run.put_together(states, results, policy_files=(), standards_at="HEAD")
-    assert [each.label for each in made.repositories] == ["a@main", "a@main (2)", "a@main:x"]
-    assert [[file.result.path for file in each.files] for each in made.repositories] == [
+    assert [repository.label for repository in made.repositories] == ["a@main", "a@main (2)", "a@main:x"]
+    assert [[file.result.path for file in repository.files] for repository in made.repositories] == [
         ["a@main:x:y", "a@main:z"],
         ["a@main:x:y (2)"],
         ["a@main:x:y (3)"],
@@ -66,9 +66,16 @@ def test_a_repository_beyond_the_limit_of_hashes_is_told_and_the_others_are_look
         state("two", {"x": entry_text(TWO)}),
     ]
     forgotten: list[str] = []
-    kept = tuple(run.within_limits(given, lambda each: forgotten.append(each.place.name)))
+    kept = tuple(run.within_limits(given, lambda committed_state: forgotten.append(committed_state.place.name)))
     assert forgotten == ["large"]
-    assert [(each.place.name, len(each.files), [str(problem.code) for problem in each.problems]) for each in kept] == [
+    assert [
+        (
+            committed_state.place.name,
+            len(committed_state.files),
+            [str(problem.code) for problem in committed_state.problems],
+        )
+        for committed_state in kept
+    ] == [
         ("one", 1, []),
         ("large", 0, ["repository-too-large"]),
         ("same", 1, []),
@@ -77,7 +84,7 @@ def test_a_repository_beyond_the_limit_of_hashes_is_told_and_the_others_are_look
 
 
 def test_every_file_is_held_against_how_the_others_lock_the_same_provider() -> None:
-    old, new = (entry_text(each, version=version) for each, version in ((ONE, "1.0.0"), (TWO, "2.0.0")))
+    old, new = (entry_text(hash_, version=version) for hash_, version in ((ONE, "1.0.0"), (TWO, "2.0.0")))
     states = run.ready([state("a", {"x": old}), state("b", {"x": new})], today=TODAY, seen=None)
     for file in run.to_audit(states):
         assert file.standards.today == TODAY

@@ -24,7 +24,7 @@ def bare(folder: Path) -> Path:
 
 
 def told(places: tuple[RepositoryRef, ...]) -> list[tuple[str, str, str]]:
-    return [(each.name, each.revision, "" if each.problem is None else str(each.problem.code)) for each in places]
+    return [(ref.name, ref.revision, "" if ref.problem is None else str(ref.problem.code)) for ref in places]
 
 
 @table(
@@ -80,7 +80,7 @@ def test_hundreds_of_namesakes_are_told_apart_and_none_is_taken_twice(tmp_path: 
         (tmp_path / f"list{number}" / "all.txt").write_text("infra\ninfra\ninfra@main\n")
     found = places_of([f"list{number}/all.txt" for number in range(300)], directory=tmp_path)
     assert len(found) == 600
-    assert len({(each.name, each.revision) for each in found}) == 600
+    assert len({(ref.name, ref.revision) for ref in found}) == 600
     assert found[0].name == str(tmp_path / "list0" / "infra")
 
 

@@ -81,7 +81,7 @@ class TestWithoutAPolicy:
 class TestTheKeyThatIsNamed:
     def test_what_it_signed_counts_and_the_rule_is_named(self) -> None:
         known = audit(signed_by(FINGERPRINT, downloaded=[LINUX], listed_too=[DARWIN]))
-        assert {verdict(each, known) for each in LOCKED[:3]} == {Verdict.CONFIRMED}
+        assert {verdict(hash_, known) for hash_ in LOCKED[:3]} == {Verdict.CONFIRMED}
         assert problems(known) == ()
         assert ".lockwarden.hcl line 1 trusts this key" in why(zh("linux_amd64"), known)
 
@@ -103,7 +103,7 @@ class TestTheKeyThatIsNamed:
 
     def test_one_of_several_signers_is_enough_and_the_others_are_no_alarm(self) -> None:
         known = audit(signed_by(STRANGER, FINGERPRINT, downloaded=[LINUX]))
-        assert {verdict(each, known) for each in LOCKED[:2]} == {Verdict.CONFIRMED}
+        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.CONFIRMED}
         assert problems(known) == ()
         assert ".lockwarden.hcl line 1 does not name this key for the provider" in why(zh("linux_amd64"), known)
 
@@ -163,13 +163,13 @@ class TestAnotherKey:
         twin = "F" * 24 + FINGERPRINT[-16:]
         known = audit(signed_by(twin, downloaded=[LINUX]))
         assert apply_policy(PINNED, known).alarmed
-        assert {verdict(each, known) for each in LOCKED[:2]} == {Verdict.UNEXPLAINED}
+        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
 
     def test_a_signature_of_the_named_key_that_does_not_count_lends_nothing_to_the_strangers(self) -> None:
         origin = signed_by(STRANGER, downloaded=[LINUX])
         revoked = (zh("linux_amd64"), signed(LINUX, state=SignatureState.REVOKED, document=LINUX_SUMS))
         known = audit(replace(origin, observations=(*origin.observations, revoked)))
-        assert {verdict(each, known) for each in LOCKED[:2]} == {Verdict.UNEXPLAINED}
+        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
         assert apply_policy(PINNED, known).alarmed
 
     def test_an_unsigned_archive_of_a_platform_whose_other_archive_is_signed_does_not_count(self) -> None:
@@ -254,7 +254,7 @@ class TestTwoDocuments:
     KNOWN = audit(two_documents([FINGERPRINT], [STRANGER], LINUX, DARWIN))
 
     def test_what_the_pinned_key_signed_counts_and_the_rest_does_not(self) -> None:
-        assert [verdict(each, self.KNOWN) for each in LOCKED] == [
+        assert [verdict(hash_, self.KNOWN) for hash_ in LOCKED] == [
             Verdict.CONFIRMED,
             Verdict.CONFIRMED,
             Verdict.UNEXPLAINED,
@@ -281,7 +281,7 @@ class TestTwoDocuments:
 
     def test_a_registry_report_counts_for_platforms_whose_archive_a_pinned_key_signed(self) -> None:
         origin = two_documents([FINGERPRINT], [STRANGER])
-        reports = [(h1(str(each)), reported(each, shape=ListShape.PACKAGES)) for each in (LINUX, DARWIN)]
+        reports = [(h1(str(platform)), reported(platform, shape=ListShape.PACKAGES)) for platform in (LINUX, DARWIN)]
         known = audit(replace(origin, observations=(*origin.observations, *reports)))
         judged = apply_policy(PINNED, known).audit.observations
         assert [seen.vouches for seen in judged[h1("linux_amd64")]] == [True]
@@ -294,7 +294,10 @@ class TestTwoDocuments:
         assert [seen.vouches for seen in apply_policy(PINNED, known).audit.observations[h1("linux_amd64")]] == [False]
 
     def test_an_archive_of_a_mirror_counts_only_when_a_pinned_key_signed_it(self) -> None:
-        given = [(h1(str(each)), computed(each, source=MIRROR, package_zh=zh(str(each)))) for each in (LINUX, DARWIN)]
+        given = [
+            (h1(str(platform)), computed(platform, source=MIRROR, package_zh=zh(str(platform))))
+            for platform in (LINUX, DARWIN)
+        ]
         known = audit(two_documents([FINGERPRINT], [STRANGER]), answer(MIRROR, *given, platforms=[LINUX, DARWIN]))
         assert verdict(h1("linux_amd64"), known) is Verdict.CONFIRMED
         assert verdict(h1("darwin_arm64"), known) is Verdict.UNCHECKED  # it may be the other platform's
@@ -310,7 +313,7 @@ class TestNoSignatureThatCounts:
         (problem,) = problems(known)
         assert problem.code == "pinned-key-missing"
         assert f"nothing here is signed by the key that .lockwarden.hcl line 1 names: {FINGERPRINT}" in problem.message
-        assert {verdict(each, known) for each in LOCKED[:2]} == {Verdict.UNEXPLAINED}
+        assert {verdict(hash_, known) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
         assert not apply_policy(PINNED, known).alarmed
 
     def test_a_worthless_signature_of_another_key_is_none_of_the_named_one(self) -> None:
@@ -352,14 +355,16 @@ class TestNoSignatureThatCounts:
         assert problems(audit(origin)) == ()
 
     def test_a_list_that_is_empty_was_had(self) -> None:
-        assert [each.code for each in problems(audit(answer(ORIGIN, lists=[zh_list()])))] == ["pinned-key-missing"]
+        assert [problem.code for problem in problems(audit(answer(ORIGIN, lists=[zh_list()])))] == [
+            "pinned-key-missing"
+        ]
 
     def test_a_document_whose_signature_was_judged_was_had(self) -> None:
         signature = DocumentSignature(
             document=SUMS, judgements=(), issuers=(), conclusion=Conclusion(kind=ConclusionKind.REFUSED)
         )
         known = audit(replace(answer(ORIGIN), signatures=(signature,)))
-        assert [each.code for each in problems(known)] == ["pinned-key-missing"]
+        assert [problem.code for problem in problems(known)] == ["pinned-key-missing"]
 
     def test_a_claim_of_a_mirror_stays_a_claim(self) -> None:
         known = audit(answer(MIRROR, (zh("a"), listed(LINUX)), platforms=[LINUX]))

@@ -31,7 +31,9 @@ def read(text: str) -> Policy:
 def complaints(text: str) -> str:
     with pytest.raises(PolicyError) as caught:
         read(text)
-    return "\n".join(f"{each.line}: {each.message} ({each.hint})" for each in caught.value.diagnostics)
+    return "\n".join(
+        f"{diagnostic.line}: {diagnostic.message} ({diagnostic.hint})" for diagnostic in caught.value.diagnostics
+    )
 
 
 def test_one_block_says_all_of_approvals() -> None:
@@ -41,8 +43,8 @@ def test_one_block_says_all_of_approvals() -> None:
     )
     assert (found.approvals_from_change, found.approvals_signed) == (False, True)
     assert found.revoked_signers == {ADA.fingerprint, MINISIGN}
-    assert [each.line for each in found.allowed_signers.signers] == [1]
-    assert [each.line for each in found.allowed_signers.void] == [2]
+    assert [signer.line for signer in found.allowed_signers.signers] == [1]
+    assert [line.line for line in found.allowed_signers.void] == [2]
     assert found.allowed_signers.path == "keys/allowed"
 
 

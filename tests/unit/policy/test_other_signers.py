@@ -51,7 +51,9 @@ def read(text: str) -> Policy:
 def complaints(text: str) -> str:
     with pytest.raises(PolicyError) as caught:
         read(text)
-    return "\n".join(f"{each.line}: {each.message} ({each.hint})" for each in caught.value.diagnostics)
+    return "\n".join(
+        f"{diagnostic.line}: {diagnostic.message} ({diagnostic.hint})" for diagnostic in caught.value.diagnostics
+    )
 
 
 def test_the_worked_fingerprint() -> None:

@@ -160,7 +160,7 @@ def test_a_policy_that_cannot_be_used_is_wrong_input() -> None:
 
 def test_all_mistakes_are_told_at_once_in_the_order_of_the_file() -> None:
     error = refused(named_by("01234567") + KEY % "providers = [7]" + MIRROR % "direct")
-    assert [each.line for each in error.diagnostics] == [1, 5, 7]
+    assert [diagnostic.line for diagnostic in error.diagnostics] == [1, 5, 7]
     assert error.message.endswith("(and 2 more problems)")
     assert str(error.diagnostics[0]).startswith("line 1: ")
 

@@ -61,8 +61,13 @@ def release(address: ProviderAddress, *platforms: Platform, signer: str = FINGER
     """An audit of an origin that gave out all its packages, signed by one key, or by none when it is `bare`."""
     origin = origin_with(*(platforms or (LINUX,)), authenticated=not bare)
     seen = (
-        (hash_, replace(each, fingerprint=signer, signing_fingerprint=signer) if isinstance(each, SignedBy) else each)
-        for hash_, each in origin.observations
+        (
+            hash_,
+            replace(observation, fingerprint=signer, signing_fingerprint=signer)
+            if isinstance(observation, SignedBy)
+            else observation,
+        )
+        for hash_, observation in origin.observations
     )
     return audit(replace(origin, observations=tuple(seen)), address=address)
 
@@ -70,12 +75,12 @@ def release(address: ProviderAddress, *platforms: Platform, signer: str = FINGER
 def locked(
     *addresses: ProviderAddress, platforms: Iterable[Platform] = (LINUX,), more: Iterable[Hash] = ()
 ) -> LockFile:
-    hashes = [*(make(str(each)) for each in platforms for make in (zh, h1)), *more]
-    return lock_file(*(entry_text(*hashes, address=str(each)) for each in addresses))
+    hashes = [*(make(str(platform)) for platform in platforms for make in (zh, h1)), *more]
+    return lock_file(*(entry_text(*hashes, address=str(address)) for address in addresses))
 
 
 def pins(text: str) -> dict[str, list[str]]:
-    return {key.fingerprint: [str(each) for each in key.providers] for key in policy_of(text).keys}
+    return {key.fingerprint: [str(provider) for provider in key.providers] for key in policy_of(text).keys}
 
 
 class TestKeys:
@@ -199,7 +204,7 @@ class TestWhatIsNotSigned:
     def test_it_is_told_and_not_required(self) -> None:
         text = proposed([release(WIDGET, bare=True)], locked(WIDGET))
         assert "# No key is named for registry.example.test/acme/widget 1.2.3: the registry offers none" in text
-        assert not any(each.signed for each in policy_of(text).requirements)
+        assert not any(requirement.signed for requirement in policy_of(text).requirements)
 
     def test_a_registry_that_did_not_answer_is_not_one_that_offers_no_key(self) -> None:
         silent = audit(answer(ORIGIN, outcome=Outcome.NO_ANSWER, detail="timed out", platforms=None), address=WIDGET)
@@ -214,8 +219,8 @@ class TestWhatIsNotSigned:
 
     def test_only_the_others_must_be_signed(self) -> None:
         text = proposed([release(WIDGET), release(GADGET, bare=True), release(THING)], locked(WIDGET, GADGET, THING))
-        (required,) = (each for each in policy_of(text).requirements if each.signed)
-        assert [str(each) for each in required.providers] == [
+        (required,) = (requirement for requirement in policy_of(text).requirements if requirement.signed)
+        assert [str(provider) for provider in required.providers] == [
             "registry.example.test/acme/widget",
             "registry.example.test/corp/*",
         ]
@@ -229,7 +234,7 @@ class TestWhatIsNotSigned:
         )
         text = proposed([audit(odd, address=WIDGET)], locked(WIDGET, more=[zh("unsigned")]))
         assert FINGERPRINT in pins(text)
-        assert not any(each.signed for each in policy_of(text).requirements)
+        assert not any(requirement.signed for requirement in policy_of(text).requirements)
         assert "# Not all that is locked for registry.example.test/acme/widget 1.2.3 is covered" in text
 
     def test_of_a_provider_in_two_versions_no_version_may_lack_a_signature(self) -> None:
@@ -237,7 +242,7 @@ class TestWhatIsNotSigned:
         files = (locked(WIDGET), lock_file(entry_text(zh(str(LINUX)), address=str(WIDGET), version="1.2.2")))
         text = proposed([release(WIDGET), old], *files)
         assert pins(text) == {FINGERPRINT: ["registry.example.test/acme/widget"]}
-        assert not any(each.signed for each in policy_of(text).requirements)
+        assert not any(requirement.signed for requirement in policy_of(text).requirements)
 
 
 class TestRequirements:
@@ -245,7 +250,7 @@ class TestRequirements:
         both = (LINUX, DARWIN)
         text = proposed([release(WIDGET, *both), release(THING, *both)], locked(WIDGET, THING, platforms=both))
         (required,) = policy_of(text).requirements
-        assert [str(each) for each in required.providers] == ["*/*/*"]
+        assert [str(provider) for provider in required.providers] == ["*/*/*"]
         assert required.signed
         assert required.platforms == set(both)
         assert required.schemes == {"h1", "zh"}
@@ -307,8 +312,8 @@ def test_a_sound_lock_file_has_no_more_objections_under_its_own_proposal(audits:
             review = review.with_audit(each)
         return [
             problem.message
-            for each in review.providers
-            for problem in each.problems
+            for provider in review.providers
+            for problem in provider.problems
             if problem.severity is Severity.ERROR
         ]
 

@@ -60,9 +60,9 @@ def test_the_example_of_the_documentation_says_what_it_says() -> None:
 def test_rules_are_named_by_the_line_on_which_they_begin() -> None:
     policy = read(EXAMPLE)
     rules = [
-        *(each.rule for each in policy.keys),
-        *(each.rule for each in policy.mirrors),
-        *(each.rule for each in policy.requirements),
+        *(key.rule for key in policy.keys),
+        *(mirror.rule for mirror in policy.mirrors),
+        *(requirement.rule for requirement in policy.requirements),
     ]
     assert [str(rule) for rule in rules] == [
         ".lockwarden.hcl line 2",
@@ -172,7 +172,7 @@ def test_a_folder_need_not_be_there_and_may_lead_in_a_circle(tmp_path: Path, fol
 def test_one_mirror_may_be_trusted_for_some_and_not_for_others() -> None:
     block = 'mirror "https://m.example.test/" {{\n  trusted = {}\n  providers = ["{}"]\n}}\n'
     policy = read(block.format("false", "corp.example.test/*/*") + block.format("true", "*/*/*"))
-    assert [each.trusted for each in policy.mirrors_for(address("corp.example.test/a/b"))] == [False, True]
+    assert [mirror.trusted for mirror in policy.mirrors_for(address("corp.example.test/a/b"))] == [False, True]
 
 
 def test_hosts_and_namespaces_are_compared_in_their_normal_forms() -> None:
@@ -201,19 +201,22 @@ class TestTogether:
     """Several policies that all count."""
 
     def test_those_that_ask_for_the_same_count_once_wherever_it_stands(self) -> None:
-        one, moved = read(EXAMPLE), read(f"# one line more\n{EXAMPLE}")
-        assert together([one, moved]) == one
-        assert together([one]).each == (one,)
+        policy, moved = read(EXAMPLE), read(f"# one line more\n{EXAMPLE}")
+        assert together([policy, moved]) == policy
+        assert together([policy]).each == (policy,)
         assert together([]) == NO_POLICY
 
     def test_what_any_of_them_says_is_told_and_each_is_there_alone(self) -> None:
-        one, other = read(EXAMPLE), read(EXAMPLE.replace(FINGERPRINT, "AB" * 20).replace("linux_amd64", "linux_arm64"))
-        both = together([one, other, one])
-        assert both.each == (one, other)
+        policy, other = (
+            read(EXAMPLE),
+            read(EXAMPLE.replace(FINGERPRINT, "AB" * 20).replace("linux_amd64", "linux_arm64")),
+        )
+        both = together([policy, other, policy])
+        assert both.each == (policy, other)
         somebody = address("registry.opentofu.org/example/widget")
-        assert [each.fingerprint for each in both.keys_for(somebody)] == [FINGERPRINT, "AB" * 20]
+        assert [key.fingerprint for key in both.keys_for(somebody)] == [FINGERPRINT, "AB" * 20]
         assert len(both.mirrors_for(somebody)) == len(both.requirements_for(somebody)) == 2
-        assert both.platforms == one.platforms | other.platforms
+        assert both.platforms == policy.platforms | other.platforms
 
     def test_what_approvals_of_a_change_do_makes_another_policy(self) -> None:
         assert len(together([NO_POLICY, read("approvals {\n  from_change = true\n}\n")]).each) == 2

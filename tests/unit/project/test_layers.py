@@ -37,9 +37,9 @@ def graph() -> ImportGraph:
 
 def broken(graph: ImportGraph, container: str, layers: Layers) -> set[tuple[str, str]]:
     found = graph.find_illegal_dependencies_for_layers(
-        layers=[set(each) for each in layers], containers={container} if container else None
+        layers=[set(layer) for layer in layers], containers={container} if container else None
     )
-    return {(each.importer, each.imported) for each in found}
+    return {(dependency.importer, dependency.imported) for dependency in found}
 
 
 @pytest.mark.parametrize("name", ["top-level", "core", "sources", "tui"])
@@ -51,7 +51,7 @@ def test_an_arrow_that_is_turned_round_breaks_the_contract(graph: ImportGraph, n
     for above, below in pairwise(layers):
         for high, low in ((f"{prefix}{one}", f"{prefix}{other}") for one in above for other in below):
             arrows = graph.find_shortest_chains(importer=high, imported=low, as_packages=True)
-            importer, imported = next(((each[0], each[-1]) for each in sorted(arrows) if len(each) == 2), ("", ""))
+            importer, imported = next(((arrow[0], arrow[-1]) for arrow in sorted(arrows) if len(arrow) == 2), ("", ""))
             if not importer:
                 continue
             graph.add_import(importer=imported, imported=importer)
@@ -85,7 +85,7 @@ def test_no_package_is_left_out_of_the_installation() -> None:
     packages = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["setuptools"]["packages"]
     folders = {path.parent.relative_to(ROOT) for name in TOP for path in (ROOT / name).rglob("*.py")}
     assert packages == sorted(
-        {"lockwarden", "lockwarden.api", *(".".join(("lockwarden", *each.parts)) for each in folders)}
+        {"lockwarden", "lockwarden.api", *(".".join(("lockwarden", *folder.parts)) for folder in folders)}
     )
 
 

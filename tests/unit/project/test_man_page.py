@@ -31,7 +31,7 @@ def test_every_command_and_option_is_in_it(made: str) -> None:
     page = made.replace("\\-", "-")
     for name, command in lockwarden.commands.items():
         assert f".SS lockwarden {name}\n" in page
-        shown = [each for each in command.params if isinstance(each, click.Option) and not each.hidden]
+        shown = [param for param in command.params if isinstance(param, click.Option) and not param.hidden]
         assert [each for option in shown for each in option.opts if each not in page] == []
     assert "--names-follow" not in page
 

@@ -78,7 +78,7 @@ def test_nothing_is_installed_but_by_hash_or_from_these_sources() -> None:
 
 
 def test_nobody_is_told_to_install_lockwarden_by_its_name_which_anybody_can_take() -> None:
-    modules = (each for part in PARTS for each in ROOT.glob(f"{part}/**/*.py"))
+    modules = (path for part in PARTS for path in ROOT.glob(f"{part}/**/*.py"))
     pages = {path: path.read_text(encoding="utf-8") for path in (*ROOT.glob("*.md"), *ROOT.glob("docs/*"), *modules)}
     told = [(path.name, found) for path, text in pages.items() for found in BY_NAME.findall(text)]
 
@@ -132,7 +132,7 @@ def test_importing_every_module_opens_no_socket() -> None:
 def test_telling_about_itself_opens_no_socket() -> None:
     commands = ["--help", "--version", "check --help", "lock --help", "demo --help"]
     run = heard(COMMAND, *commands)
-    assert [line for line in run["said"] if line.startswith("said ")] == [f"said {each}" for each in commands]
+    assert [line for line in run["said"] if line.startswith("said ")] == [f"said {command}" for command in commands]
     assert len(run["said"]) > 10 * len(commands)
     assert run["heard"] == []
 

@@ -46,7 +46,7 @@ def planner(**more: Any) -> Planner:
 
 
 def names(made: Planner) -> list[str]:
-    return [each.url.rpartition("/")[2] for each in made.plan().packages]
+    return [package.url.rpartition("/")[2] for package in made.plan().packages]
 
 
 def test_the_newest_of_each_repository_comes_first_round_by_round_and_large_ones_before_small_ones() -> None:
@@ -65,7 +65,7 @@ def test_the_newest_of_each_repository_comes_first_round_by_round_and_large_ones
     assert order.index("terraform-provider-odd_1.0.0_linux_amd64.zip") < order.index(
         "terraform-provider-odd_what_linux_amd64.zip"
     )
-    assert [each for each in order if "big" in each] == [each.filename for each in big]
+    assert [each for each in order if "big" in each] == [made_target.filename for made_target in big]
     plan = made.plan()
     assert plan.known_bytes == 3 * 900 + 5
     # The packages of acme/odd, of which nothing is known, count as the mean of the others.
@@ -75,23 +75,25 @@ def test_the_newest_of_each_repository_comes_first_round_by_round_and_large_ones
 
 
 def test_twins_are_one_package_and_only_open_targets_are_planned() -> None:
-    one, twin = target("w"), target("w", namespace="hashicorp", url=target("w").download_url)
+    made_target, twin = target("w"), target("w", namespace="hashicorp", url=target("w").download_url)
     half = target("h", size=7)
     states = {state: target(f"s{place}") for place, state in enumerate(State)}
-    journal = {each.key: each for each in (of_target(made, state) for state, made in states.items())}
+    journal = {
+        journal_line.key: journal_line for journal_line in (of_target(made, state) for state, made in states.items())
+    }
     made = planner(journal=journal, reopened=[State.MISSING])
-    made.add("acme/w", metadata(one, target("w", "0.9.0", h1=SAMPLE_H1, size=1)))
+    made.add("acme/w", metadata(made_target, target("w", "0.9.0", h1=SAMPLE_H1, size=1)))
     made.add("hashicorp/w", metadata(twin))
     made.add("acme/h", metadata(half))
-    for each in states.values():
-        made.add(f"acme/{each.name}", metadata(each))
+    for state in states.values():
+        made.add(f"acme/{state.name}", metadata(state))
     plan = made.plan()
-    by_name = {each.url.split("/")[4]: each for each in plan.packages}
-    open_ = {states[each].name for each in (State.FAILED, State.THROTTLED, State.MISSING)}
+    by_name = {package.url.split("/")[4]: package for package in plan.packages}
+    open_ = {states[state].name for state in (State.FAILED, State.THROTTLED, State.MISSING)}
     assert set(by_name) == {"w", "h"} | open_
-    assert [each.provider for each in by_name["w"].subjects] == ["acme/w", "hashicorp/w"]
+    assert [subject.provider for subject in by_name["w"].subjects] == ["acme/w", "hashicorp/w"]
     assert by_name["h"].claims == (("", 7),)
-    assert plan.settled == {str(each): 1 for each in State if each.final and each is not State.MISSING}
+    assert plan.settled == {str(state): 1 for state in State if state.final and state is not State.MISSING}
     counts = plan.counts
     assert (counts.files, counts.targets, counts.filled, counts.half_filled) == (12, 13, 1, 1)
     assert (counts.filled_versions, counts.partial_versions, counts.unfilled_versions) == (1, 1, 11)
@@ -111,7 +113,7 @@ def test_what_cannot_be_asked_for_is_counted_by_its_reason() -> None:
     made.add("acme/a", metadata(*odd))
     plan = made.plan()
     assert sorted(plan.refused.values()) == [1, 2, 3]
-    assert [each.url for each in plan.packages] == [odd[-1].download_url]
+    assert [package.url for package in plan.packages] == [odd[-1].download_url]
     assert host_of_url("https://[broken") == ""
 
 
@@ -120,13 +122,13 @@ def test_shards_are_disjoint_and_whole() -> None:
     found: list[str] = []
     for number in (1, 2, 3):
         one = planner(shard=Shard(number, 3))
-        for each in made:
-            one.add(f"acme/{each.name}", metadata(each))
+        for made_target in made:
+            one.add(f"acme/{made_target.name}", metadata(made_target))
         plan = one.plan()
         assert len(plan.packages) + plan.in_other_shards == 40
         assert len(plan.packages) > 4
-        found += [each.url for each in plan.packages]
-    assert sorted(found) == sorted(each.download_url for each in made)
+        found += [package.url for package in plan.packages]
+    assert sorted(found) == sorted(made_target.download_url for made_target in made)
 
 
 @table("text", ["", "1", "0/2", "3/2", "1/", "/2", "a/b", "1/999999", "１/2"])
@@ -172,8 +174,8 @@ def test_a_line_that_contradicts_itself_is_damage(wrong: dict[str, Any], words: 
 
 
 def test_states_say_what_is_looked_at_again_and_what_a_person_has_to_see() -> None:
-    assert {each for each in State if not each.final} == {State.FAILED, State.THROTTLED}
-    assert {each for each in State if each.objects} == {State.CONFLICT, State.CHANGED, State.CORRUPT}
+    assert {state for state in State if not state.final} == {State.FAILED, State.THROTTLED}
+    assert {state for state in State if state.objects} == {State.CONFLICT, State.CHANGED, State.CORRUPT}
 
 
 def test_journals_merge_by_what_is_known_for_ever_and_else_by_the_last_word() -> None:
@@ -207,20 +209,20 @@ def test_a_journal_fills_just_the_targets_with_its_url_and_digest() -> None:
         target("w", "0.5.0", "linux_amd64", h1=OTHER_H1, size=12),
         target("w", "0.4.0", "linux_amd64"),
     ]
-    lines = [of_target(each) for each in made[1:7]] + [of_target(made[7], State.CHANGED)]
-    journal = {each.key: each for each in lines}
+    lines = [of_target(made_target) for made_target in made[1:7]] + [of_target(made[7], State.CHANGED)]
+    journal = {journal_line.key: journal_line for journal_line in lines}
     filling = filling_of(metadata(*made), journal)
-    assert [(each.version, each.target) for each in filling.fills] == [(0, 1), (1, 0), (4, 0)]
-    assert [(each.version, each.there, each.computed) for each in filling.conflicts] == [
+    assert [(fill.version, fill.target) for fill in filling.fills] == [(0, 1), (1, 0), (4, 0)]
+    assert [(conflict.version, conflict.there, conflict.computed) for conflict in filling.conflicts] == [
         ("0.8.0", OTHER_H1, SAMPLE_H1),
         ("0.7.0", "99 bytes", "10 bytes"),
     ]
     whole = filling_of(metadata(*made), journal, whole_versions=True)
-    assert [each.version for each in whole.fills] == [1, 4]
+    assert [fill.version for fill in whole.fills] == [1, 4]
     assert whole.withheld == 1
     # A target whose digest the registry's bump has changed meanwhile is another package.
     made[1].members = {"terraform-provider-w_v1.0.0": b"other"}
-    assert [(each.version, each.target) for each in filling_of(metadata(*made), journal).fills] == [(1, 0), (4, 0)]
+    assert [(fill.version, fill.target) for fill in filling_of(metadata(*made), journal).fills] == [(1, 0), (4, 0)]
 
 
 def test_the_key_is_that_of_url_and_digest() -> None:

@@ -139,7 +139,7 @@ def test_a_case_has_one_failure_however_much_speaks_against_it() -> None:
     (case,) = cases(review_of([locked(*hashes)], audit(origin())))
     assert len(case.findall("failure")) == 1
     assert (outcome(case, "failure").get("message") or "").endswith("(and 4 more)")
-    assert all(each.text in (outcome(case, "failure").text or "") for each in hashes)
+    assert all(hash_.text in (outcome(case, "failure").text or "") for hash_ in hashes)
 
 
 def test_what_was_not_checked_is_skipped_with_its_reason() -> None:

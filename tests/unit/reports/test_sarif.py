@@ -273,4 +273,4 @@ def test_the_version_of_the_tool_is_told() -> None:
 )
 def test_paths_are_relative_to_the_repositorys_root_wherever_the_command_ran(path: str, placed: str) -> None:
     result = RunResult(sources=(), files=(FileResult(path=path),))
-    assert [each.path for each in rooted(result, "/repo", "/repo/infra/prod").files] == [placed]
+    assert [file.path for file in rooted(result, "/repo", "/repo/infra/prod").files] == [placed]

@@ -57,8 +57,8 @@ def judged(monkeypatch: pytest.MonkeyPatch) -> list[LockedProvider]:
 def test_what_follows_another_is_what_it_would_be_by_itself(hashes: list[object], before: int) -> None:
     judging = Judging(SETTINGS)
     first, second = entry(*hashes), entry(*hashes, before=before, constraints="~> 1.0")
-    for one in (first, second):
-        assert judging.review(one, MADE, platforms=WANTED, standards=NO_STANDARDS) == alone(one)
+    for provider in (first, second):
+        assert judging.review(provider, MADE, platforms=WANTED, standards=NO_STANDARDS) == alone(provider)
 
 
 def test_the_same_hashes_of_the_same_version_are_judged_once(judged: list[LockedProvider]) -> None:
@@ -70,19 +70,21 @@ def test_the_same_hashes_of_the_same_version_are_judged_once(judged: list[Locked
 
 def test_anything_else_that_counts_is_judged_anew(judged: list[LockedProvider]) -> None:
     judging = Judging(SETTINGS)
-    one = entry(*OWN)
+    provider = entry(*OWN)
     standards = [
         NO_STANDARDS,
         replace(NO_STANDARDS, policy=Policy(path="p", data=b"p")),
         replace(NO_STANDARDS, approvals=Approvals(path="a", data=b"a")),
         replace(NO_STANDARDS, today=date(2026, 1, 1)),
     ]
-    for each in standards:
-        judging.review(one, MADE, platforms=WANTED, standards=each)
+    for context in standards:
+        judging.review(provider, MADE, platforms=WANTED, standards=context)
     judging.review(entry(*OWN[:1]), MADE, platforms=WANTED, standards=NO_STANDARDS)
-    judging.review(replace(one, version=replace(one.version, patch=9)), MADE, platforms=WANTED, standards=NO_STANDARDS)
-    judging.review(one, audit(origin_with(LINUX)), platforms=WANTED, standards=NO_STANDARDS)
-    judging.review(one, MADE, platforms=frozenset(), standards=NO_STANDARDS)
+    judging.review(
+        replace(provider, version=replace(provider.version, patch=9)), MADE, platforms=WANTED, standards=NO_STANDARDS
+    )
+    judging.review(provider, audit(origin_with(LINUX)), platforms=WANTED, standards=NO_STANDARDS)
+    judging.review(provider, MADE, platforms=frozenset(), standards=NO_STANDARDS)
     assert len(judged) == 8
 
 
@@ -91,14 +93,14 @@ def test_with_a_base_each_entry_has_its_own_past(judged: list[LockedProvider]) -
     for locked in ((), OWN[:1]):
         side = BaseSide(name="main", commit="1" * 40, lock_file=lock_file(entry_text(*locked)))
         standards = replace(NO_STANDARDS, sides=(side,))
-        one = entry(*OWN)
-        assert judging.review(one, MADE, platforms=WANTED, standards=standards) == alone(one, standards)
+        provider = entry(*OWN)
+        assert judging.review(provider, MADE, platforms=WANTED, standards=standards) == alone(provider, standards)
     assert len(judged) == 4 - 2
 
 
 def based(one: LockedProvider, **past: object) -> Standards:
     """Standards whose base has the entry as it is, but for what is said."""
-    text = entry_text(*(each.hash for each in one.hashes), constraints=one.constraints)
+    text = entry_text(*(hash_.hash for hash_ in one.hashes), constraints=one.constraints)
     side = BaseSide(name="main", commit="1" * 40, lock_file=lock_file(text))
     return replace(NO_STANDARDS, sides=(replace(side, **past),))
 
@@ -106,38 +108,38 @@ def based(one: LockedProvider, **past: object) -> Standards:
 @given(st.lists(st.sampled_from([*OWN, zh("planted"), zh("other")]), unique=True), st.integers(0, 3))
 def test_what_a_base_has_as_well_is_what_it_would_be_by_itself(hashes: list[object], before: int) -> None:
     judging = Judging(SETTINGS)
-    for one in (entry(*hashes), entry(*hashes, before=before, constraints="~> 1.0")):
-        standards = based(one)
-        assert judging.review(one, MADE, platforms=WANTED, standards=standards) == alone(one, standards)
+    for provider in (entry(*hashes), entry(*hashes, before=before, constraints="~> 1.0")):
+        standards = based(provider)
+        assert judging.review(provider, MADE, platforms=WANTED, standards=standards) == alone(provider, standards)
 
 
 def test_what_a_base_has_as_well_is_judged_once(judged: list[LockedProvider]) -> None:
     judging = Judging(SETTINGS)
     for before in range(5):
-        one = entry(*OWN, before=before)
-        judging.review(one, MADE, platforms=WANTED, standards=based(one))
+        provider = entry(*OWN, before=before)
+        judging.review(provider, MADE, platforms=WANTED, standards=based(provider))
     assert len(judged) == 1
-    judging.review(one, MADE, platforms=WANTED, standards=NO_STANDARDS)
-    judging.review(one, MADE, platforms=WANTED, standards=based(one, name="other"))
+    judging.review(provider, MADE, platforms=WANTED, standards=NO_STANDARDS)
+    judging.review(provider, MADE, platforms=WANTED, standards=based(provider, name="other"))
     assert len(judged) == 3
 
 
 def test_an_entry_of_whose_past_there_is_something_to_say_is_judged_by_itself(judged: list[LockedProvider]) -> None:
     judging = Judging(SETTINGS)
-    one = entry(*OWN)
-    elsewhere = LockedElsewhere.of(one, "in the history of main")
+    provider = entry(*OWN)
+    elsewhere = LockedElsewhere.of(provider, "in the history of main")
     pasts = [
-        based(one, lock_file=None),
-        based(one, unreadable="it is damaged"),
-        based(one, moved={one.address: one}),
-        based(one, lock_file=lock_file(entry_text(*OWN, version="0.9.0"))),
-        based(one, lock_file=lock_file(entry_text(*OWN, constraints="~> 1.0"))),
-        based(one, lock_file=lock_file(entry_text(OWN[0]))),
-        replace(based(one), before={one.address: (elsewhere,)}),
-        replace(based(one), proposed=NO_STANDARDS),
+        based(provider, lock_file=None),
+        based(provider, unreadable="it is damaged"),
+        based(provider, moved={provider.address: provider}),
+        based(provider, lock_file=lock_file(entry_text(*OWN, version="0.9.0"))),
+        based(provider, lock_file=lock_file(entry_text(*OWN, constraints="~> 1.0"))),
+        based(provider, lock_file=lock_file(entry_text(OWN[0]))),
+        replace(based(provider), before={provider.address: (elsewhere,)}),
+        replace(based(provider), proposed=NO_STANDARDS),
     ]
     for standards in pasts:
-        assert not standards.kept(one)
+        assert not standards.kept(provider)
         for _ in range(2):
-            assert judging.review(one, MADE, platforms=WANTED, standards=standards) == alone(one, standards)
+            assert judging.review(provider, MADE, platforms=WANTED, standards=standards) == alone(provider, standards)
     assert len(judged) == 2 * len(pasts)

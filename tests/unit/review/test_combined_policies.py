@@ -33,7 +33,7 @@ class TestSeveral:
             assert judged.alarmed
             assert judged.rows == alone.rows
             assert judged.counts == alone.counts
-            assert "key-changed" in {each.code for each in judged.problems}
+            assert "key-changed" in {problem.code for problem in judged.problems}
 
     def test_keys_that_they_pin_apart_leave_none_that_counts(self) -> None:
         done = review(OWN, STRANGE, standards=under(PINNED, policy(key(STRANGER))))
@@ -57,7 +57,7 @@ class TestSeveral:
     def test_what_either_requires_is_required_and_what_both_require_is_told_once(self) -> None:
         hosts, names = (policy(requirement(**{what: []})) for what in ("hosts", "namespaces"))  # type: ignore[arg-type]
         told = review(OWN, GOOD, standards=under(hosts, names)).providers[0].problems
-        assert [each.code for each in told] == ["host-not-allowed", "namespace-not-allowed"]
+        assert [problem.code for problem in told] == ["host-not-allowed", "namespace-not-allowed"]
         same = policy(requirement(hosts=[]), requirement(schemes=["h1"]))
         assert len(review(OWN, GOOD, standards=under(hosts, same)).providers[0].problems) == 1
 
@@ -78,7 +78,7 @@ class TestSeveral:
     def test_changes_against_the_base_stand_once(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="2.0.0"))),)
         (judged,) = review(OWN, GOOD, standards=Standards(policy=together([PINNED, NO_POLICY]), sides=sides)).providers
-        assert len({each.kind for each in judged.changes}) == len(judged.changes) > 0
+        assert len({change.kind for change in judged.changes}) == len(judged.changes) > 0
 
 
 class TestProposed:
@@ -94,7 +94,7 @@ class TestProposed:
 
     def test_that_it_would_say_the_same_is_told_too(self) -> None:
         done = review(OWN, GOOD, standards=Standards(proposed=under(policy(requirement(schemes=["h1"])))))
-        assert [each.message[-16:] for each in done.problems] == ["exit code 0, too"]
+        assert [problem.message[-16:] for problem in done.problems] == ["exit code 0, too"]
 
     def test_before_the_audit_has_ended_nothing_is_told(self) -> None:
         assert review(OWN, standards=Standards(proposed=under(PINNED))).problems == ()

@@ -73,7 +73,7 @@ class TestRank:
     def test_a_change_does_not_move_a_provider_that_is_still_waiting(self) -> None:
         older = Standards(sides=(base(lock_file(entry_text(zh("older"), version="1.0.0"))),))
         newer = Standards(sides=(base(lock_file(entry_text(zh("older"), version="2.0.0"))),))
-        ranks = {review(OWN, standards=each).providers[0].weight[0] for each in (NO_STANDARDS, older, newer)}
+        ranks = {review(OWN, standards=context).providers[0].weight[0] for context in (NO_STANDARDS, older, newer)}
         assert len(ranks) == 1
 
     def test_a_swap_is_loud_before_the_audit_has_ended(self) -> None:
@@ -163,16 +163,16 @@ class TestContradictions:
         lie = (h1("lie"), reported(LINUX, shape=ListShape.PACKAGES))
         known = audit(replace(origin, observations=(*origin.observations, lie)))
         done = review(OWN, known, standards=Standards(policy=policy(key())))
-        assert "registry-h1-differs" in {each.code for each in done.providers[0].problems}
+        assert "registry-h1-differs" in {problem.code for problem in done.providers[0].problems}
 
     def test_two_differences_one_of_a_trusted_mirror(self) -> None:
         other = computed(LINUX, source=MIRROR, package_zh=zh("other"))
         known = audit(origin_with(LINUX), answer(MIRROR, (zh("other"), other), platforms=[LINUX]))
         trusting, bare = (
-            review(OWN, known, standards=each) for each in (Standards(policy=policy(mirror())), NO_STANDARDS)
+            review(OWN, known, standards=context) for context in (Standards(policy=policy(mirror())), NO_STANDARDS)
         )
-        assert [each.severity for each in trusting.providers[0].problems] == [Severity.WARNING]
-        assert [each.severity for each in bare.providers[0].problems] == [Severity.ERROR]
+        assert [problem.severity for problem in trusting.providers[0].problems] == [Severity.WARNING]
+        assert [problem.severity for problem in bare.providers[0].problems] == [Severity.ERROR]
 
     def test_a_list_that_does_not_cover_every_platform_contradicts_no_archive(self) -> None:
         origin = answer(ORIGIN, platforms=[LINUX, DARWIN], lists=[zh_list(zh("linux_amd64"), complete=False)])

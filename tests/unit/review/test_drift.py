@@ -109,13 +109,13 @@ def test_of_versions_that_equally_many_have_the_newest_is_usual() -> None:
 
 
 def test_of_checksums_the_files_stand_out_that_have_others_than_most_and_all_where_there_is_no_majority() -> None:
-    one, two, other = (lock_file(name, entry_text(each)) for name, each in (("a", ONE), ("b", ONE), ("c", TWO)))
+    one, two, other = (lock_file(name, entry_text(hash_)) for name, hash_ in (("a", ONE), ("b", ONE), ("c", TWO)))
     assert stands_out(one, two, other) == {"a": (), "b": (), "c": (DriftKind.CHECKSUMS,)}
     assert stands_out(one, other) == {"a": (DriftKind.CHECKSUMS,), "c": (DriftKind.CHECKSUMS,)}
 
 
 def test_h1_hashes_alone_are_ordinary() -> None:
-    files = [lock_file(name, entry_text(ONE, each)) for name, each in (("a", LINUX), ("b", MAC))]
+    files = [lock_file(name, entry_text(ONE, hash_)) for name, hash_ in (("a", LINUX), ("b", MAC))]
     (drift,) = drift_of(files)
     assert drift.kinds == (DriftKind.PLATFORMS,)
     assert not any(form.stands_out for form in drift.forms)
@@ -160,7 +160,7 @@ def test_the_loudest_drift_is_told_first() -> None:
         )
         for name, h1, zh, of, more in (("a", LINUX, ONE, "1.0.0", []), ("b", MAC, TWO, "2.0.0", [ONE]))
     ]
-    assert [each.kinds[0] for each in loudest_drift_first(drift_of(files))] == list(DriftKind)
+    assert [drift.kinds[0] for drift in loudest_drift_first(drift_of(files))] == list(DriftKind)
 
 
 def test_a_provider_under_both_default_registries_is_found_once_and_no_other_host_counts() -> None:

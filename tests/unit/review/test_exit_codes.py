@@ -52,8 +52,8 @@ def test_every_code_has_words_of_its_own() -> None:
 
 
 def test_locking_never_ends_well_while_a_platform_is_lacking_and_keeps_what_is_worse() -> None:
-    assert [code_after_locking(each, lacking=True) for each in ExitCode] == [1, 1, 2, 3]
-    assert [code_after_locking(each, lacking=False) for each in ExitCode] == [0, 1, 2, 3]
+    assert [code_after_locking(code, lacking=True) for code in ExitCode] == [1, 1, 2, 3]
+    assert [code_after_locking(code, lacking=False) for code in ExitCode] == [0, 1, 2, 3]
 
 
 def test_only_a_failure_without_an_answer_leaves_it_open() -> None:
@@ -66,7 +66,7 @@ def test_a_signature_that_a_client_would_refuse_comes_before_a_source_that_is_si
     refused = replace(SIGNATURE, conclusion=Conclusion(kind=ConclusionKind.REFUSED))
     accepted = replace(SIGNATURE, conclusion=Conclusion(kind=ConclusionKind.ACCEPTED))
     silent = answer(MIRROR, outcome=Outcome.NO_ANSWER)
-    good, bad = (replace(answer(ORIGIN), signatures=(each,)) for each in (accepted, refused))
+    good, bad = (replace(answer(ORIGIN), signatures=(signature,)) for signature in (accepted, refused))
 
     assert code_of_signatures([audit(good)]) == 0
     assert code_of_signatures([audit(good), audit(good, silent)]) == 3

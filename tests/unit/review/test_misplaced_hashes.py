@@ -55,18 +55,18 @@ def reviewed(
 
 
 def texts(provider: ProviderReview, hash_: Hash) -> list[str]:
-    (row,) = [each for each in provider.rows if each.hash == hash_]
-    return [each.text for each in row.reasons]
+    (row,) = [hash_row for hash_row in provider.rows if hash_row.hash == hash_]
+    return [reason.text for reason in row.reasons]
 
 
 def test_a_finding_says_first_whose_it_is_and_stays_what_it_was() -> None:
     before = reviewed(THEIRS, OF_WIDGET, OF_OTHER)
     (after,) = with_other_providers([before])
     was, now = before.provider(ADDRESS), after.provider(ADDRESS)
-    for each in THEIRS:
-        assert texts(now, each)[0] == TOLD
-        assert texts(now, each)[1:-1] == texts(was, each)[:-1]
-        assert texts(now, each)[-1] == (
+    for hash_ in THEIRS:
+        assert texts(now, hash_)[0] == TOLD
+        assert texts(now, hash_)[1:-1] == texts(was, hash_)[:-1]
+        assert texts(now, hash_)[-1] == (
             "drop it: a client would accept the other provider's package in place of this one's"
         )
     assert {row.verdict for row in now.rows if row.hash in THEIRS} == {Verdict.DISOWNED, Verdict.UNEXPLAINED}
@@ -106,7 +106,7 @@ def test_what_a_record_accepts_says_it_last_and_stays_accepted() -> None:
     unlisted = audit(origin_with(DARWIN, authenticated=False))
     standards = Standards(approvals=Approvals(records=(approval(THEIRS[0]),)), today=TODAY)
     (after,) = with_other_providers([reviewed(THEIRS, unlisted, OF_OTHER, standards=standards)])
-    (row,) = [each for each in after.provider(ADDRESS).rows if each.hash == THEIRS[0]]
+    (row,) = [hash_row for hash_row in after.provider(ADDRESS).rows if hash_row.hash == THEIRS[0]]
     assert row.verdict is Verdict.UNEXPLAINED
     assert not row.objects
     assert row.reasons[0].tone is Tone.FOR
@@ -115,9 +115,9 @@ def test_what_a_record_accepts_says_it_last_and_stays_accepted() -> None:
 
 def test_several_owners_are_named_in_order_and_counted_beyond_two() -> None:
     others = [ProviderAddress.parse(f"registry.example.test/acme/{name}") for name in ("d", "a", "c", "b")]
-    blocks = [entry_text(*THEIRS), *(entry_text(*THEIRS, address=str(each)) for each in others)]
+    blocks = [entry_text(*THEIRS), *(entry_text(*THEIRS, address=str(address)) for address in others)]
     review = Review.start(lock_file(*blocks), settings=ClientSettings(), platforms=[LINUX])
-    for known in (OF_WIDGET, *(audit(origin_with(LINUX), address=each) for each in others)):
+    for known in (OF_WIDGET, *(audit(origin_with(LINUX), address=address) for address in others)):
         review = review.with_audit(known)
     (after,) = with_other_providers([review])
     assert texts(after.provider(ADDRESS), THEIRS[0])[0] == (

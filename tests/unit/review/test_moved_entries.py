@@ -56,9 +56,9 @@ def test_it_is_read_by_the_client_that_is_named(
     header: str, client: Client | None, moved: list[str], tmp_path: Path
 ) -> None:
     found = read(tmp_path, header + entry_text(A, address=OLD), client=client)
-    assert [str(each.address) for each in found.moved] == moved
-    assert [str(each.read_as) for each in found.providers] == (moved or ["None"])
-    assert [str(each.address) for each in found.entries] == [OLD, *moved]
+    assert [str(provider.address) for provider in found.moved] == moved
+    assert [str(provider.read_as) for provider in found.providers] == (moved or ["None"])
+    assert [str(entry.address) for entry in found.entries] == [OLD, *moved]
     assert found.provider(MOVED) is None
     assert (found.entry(MOVED) is None) is (not moved)
 
@@ -87,9 +87,11 @@ def test_only_an_entry_of_hashicorp_without_a_twin_is_taken_for_another(
     blocks: str, moved: list[tuple[str, str, str]], tmp_path: Path
 ) -> None:
     found = read(tmp_path, HEADER + blocks)
-    assert [(str(each.version), each.constraints, str(each.moved_from)) for each in found.moved] == moved
-    assert all(not each.hashes for each in found.moved)
-    assert [each.read_as is None for each in found.providers] == [not moved] * len(found.providers)
+    assert [
+        (str(provider.version), provider.constraints, str(provider.moved_from)) for provider in found.moved
+    ] == moved
+    assert all(not provider.hashes for provider in found.moved)
+    assert [provider.read_as is None for provider in found.providers] == [not moved] * len(found.providers)
 
 
 @pytest.mark.parametrize(
@@ -110,7 +112,11 @@ def test_what_nothing_requires_is_never_installed_and_still_changes_the_set_of_p
     assert bool(found.moved) is needed
     assert str(found.providers[0].read_as) == NEW
     review = Review.start(found, settings=ClientSettings(), platforms=[LINUX])
-    told = [(str(each.address), str(p.code), str(p.severity)) for each in review.providers for p in each.problems]
+    told = [
+        (str(provider.address), str(p.code), str(p.severity))
+        for provider in review.providers
+        for p in provider.problems
+    ]
     warning = (OLD, "entry-read-as-opentofus", "warning")
     assert told == [warning, *([(NEW, "entry-read-as-opentofus", "error")] if needed else [])]
     assert (review.exit_code is ExitCode.FINDINGS) is needed
@@ -123,7 +129,7 @@ def test_where_both_are_required_the_set_of_providers_is_as_it_should_be(tmp_pat
     found = read(tmp_path, HEADER + entry_text(A, address=OLD), configuration=configuration)
     assert as_client_reads(found, SECOND_READER, client=None) == found
     review = Review.start(found, settings=ClientSettings(), platforms=[LINUX])
-    (problem,) = [problem for each in review.providers for problem in each.problems]
+    (problem,) = [problem for provider in review.providers for problem in provider.problems]
     assert str(problem.severity) == "error"
     assert problem.hint == "add its hashes, as “lockwarden lock” does"
     assert with_readonly(CELL, found.moved[0]) == CELL
@@ -133,7 +139,7 @@ def test_an_entry_that_stands_in_no_file_is_no_change_and_no_entry_without_hashe
     found = read(tmp_path, HEADER + entry_text(A, address=OLD))
     (moved,) = found.moved
     done = review_provider(moved, None, settings=ClientSettings(), platforms=frozenset({LINUX}))
-    assert [str(each.code) for each in done.problems] == ["entry-read-as-opentofus"]
+    assert [str(problem.code) for problem in done.problems] == ["entry-read-as-opentofus"]
     assert done.changes == ()
 
 

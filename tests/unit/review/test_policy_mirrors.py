@@ -59,8 +59,11 @@ def giving(
 ) -> SourceAnswer:
     """A mirror that gives out packages of its own (seed) or the origin's, and knows of more platforms."""
     seen = [
-        (make(seed or str(each)), computed(each, source=source, package_zh=zh(seed or str(each)), refused=refused))
-        for each in platforms
+        (
+            make(seed or str(platform)),
+            computed(platform, source=source, package_zh=zh(seed or str(platform)), refused=refused),
+        )
+        for platform in platforms
         for make in (zh, h1)
     ]
     return answer(source, *seen, platforms=[*platforms, *listed_too])
@@ -368,7 +371,7 @@ class TestTrustOfTheCommandLine:
     def test_a_zh_that_the_origins_unsigned_list_has_is_confirmed_by_both(self) -> None:
         known = answer(MIRROR, (zh("linux_amd64"), trusted(LINUX)), platforms=[LINUX])
         reasons = judged(zh("linux_amd64"), origin_with(LINUX, authenticated=False), known, rules=NO_POLICY).reasons
-        assert [each.tone for each in reasons if "lists it" in each.text] == [Tone.FOR, Tone.FOR]
+        assert [reason.tone for reason in reasons if "lists it" in reason.text] == [Tone.FOR, Tone.FOR]
 
     def test_it_never_counts_against_a_mirror_that_the_policy_trusts(self) -> None:
         rules = policy(mirror(FOLDER.location))
@@ -396,6 +399,6 @@ class TestKeysAndMirrorsTogether:
         assert apply_policy(TRUSTING, known).audit.observations == known.observations
         assert not any(
             isinstance(seen, ReportedByTrustedMirror)
-            for each in apply_policy(TRUSTING, known).audit.observations.values()
-            for seen in each
+            for observation in apply_policy(TRUSTING, known).audit.observations.values()
+            for seen in observation
         )

@@ -23,7 +23,7 @@ BEHIND = origin_with(LINUX)
 
 
 def chain(*answers: SourceAnswer) -> Audit:
-    return replace(audit(*answers), chain=tuple(each.source.id for each in answers))
+    return replace(audit(*answers), chain=tuple(result.source.id for result in answers))
 
 
 def beyond(known: Audit, *added: Hash) -> BeyondFirst | None:

@@ -55,7 +55,7 @@ def held(
 
 def told(done: Review) -> list[tuple[str, Severity]]:
     codes = {"not-signed", "scheme-required", "platform-required", "platform-unchecked"}
-    return [(each.code, each.severity) for each in done.providers[0].problems if each.code in codes]
+    return [(problem.code, problem.severity) for problem in done.providers[0].problems if problem.code in codes]
 
 
 def the_problem(done: Review, code: str) -> Problem:
@@ -198,8 +198,8 @@ class TestSchemes:
 class TestPlatforms:
     def test_a_platform_with_some_hash_is_covered_when_no_scheme_is_named(self) -> None:
         rule = requirement(platforms=[LINUX])
-        for each in OWN:
-            assert told(held(origin_with(LINUX), each, rule=rule)) == []
+        for hash_ in OWN:
+            assert told(held(origin_with(LINUX), hash_, rule=rule)) == []
 
     def test_each_named_scheme_is_required_of_each_platform(self) -> None:
         rule = requirement(platforms=[LINUX, DARWIN], schemes=["h1", "zh"])
@@ -282,7 +282,7 @@ class TestPlatforms:
     def test_requirements_of_several_rules_add_up(self) -> None:
         rules = policy(requirement(schemes=["h1"], line=3), requirement(schemes=["zh"], line=9))
         done = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=Standards(policy=rules))
-        first, second = (each.message for each in done.providers[0].problems if each.code == "scheme-required")
+        first, second = (problem.message for problem in done.providers[0].problems if problem.code == "scheme-required")
         assert "h1 hash, which .lockwarden.hcl line 3 requires" in first
         assert "zh hash, which .lockwarden.hcl line 9 requires" in second
 

@@ -102,7 +102,7 @@ class TestProblems:
 
     def test_an_entry_whose_hashes_can_never_match_refuses_every_archive(self) -> None:
         done = review((Hash("zh:ABC"),), audit(origin_with(LINUX)))
-        assert [each.code for each in done.providers[0].problems] == ["refuses-every-archive"]
+        assert [problem.code for problem in done.providers[0].problems] == ["refuses-every-archive"]
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_a_host_with_foreign_letters_is_spelt_out_and_does_not_object(self) -> None:
@@ -190,7 +190,7 @@ class TestWeight:
             review(OWN),
             review(OWN, confirmed),
         ]
-        order = [each.providers[0].weight for each in weights]
+        order = [weight.providers[0].weight for weight in weights]
         assert order == sorted(order)
         assert len(set(order)) == len(order)
 
@@ -257,7 +257,7 @@ class TestAudits:
             platforms=[LINUX],
         )
         done = begun.with_audit(audit(origin_with(LINUX)))
-        assert [each.waiting for each in done.providers] == [False, True]
+        assert [provider.waiting for provider in done.providers] == [False, True]
         assert done.provider(other) is begun.provider(other)
 
     def test_a_provider_that_the_lock_file_does_not_have_is_a_key_error(self) -> None:

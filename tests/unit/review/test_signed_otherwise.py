@@ -133,7 +133,9 @@ def test_it_never_stands_against_the_origin_nor_in_for_its_silence(outcome: Outc
 
 def test_what_the_origin_lists_too_is_counted() -> None:
     evidence = judged(naming(key()), audit(origin("linux", "darwin"), mirror()))
-    counted = [each for each in evidence.observations(zh("darwin")) if evidence.counts(zh("darwin"), each)]
+    counted = [
+        observation for observation in evidence.observations(zh("darwin")) if evidence.counts(zh("darwin"), observation)
+    ]
     assert len(counted) == 2
 
 
@@ -173,8 +175,8 @@ def test_two_signers_of_one_document_are_a_union() -> None:
     """S7."""
     other = f"sha256:{'b' * 64}"
     signatures = [seen_signature(rule="policy", fingerprint=each) for each in (COSIGN_KEY, other)]
-    seen = [signed_otherwise(LINUX, signature=each) for each in signatures]
-    assert {each.fingerprint for each in fold(seen).signed_otherwise_by} == {COSIGN_KEY, other}
+    seen = [signed_otherwise(LINUX, signature=signature) for signature in signatures]
+    assert {signer.fingerprint for signer in fold(seen).signed_otherwise_by} == {COSIGN_KEY, other}
 
 
 @table(
@@ -224,7 +226,7 @@ def test_a_required_scheme_that_nothing_signs_fails() -> None:
     def told(keys: tuple[OtherKey, ...], *answers: SourceAnswer) -> list[str]:
         held = Standards(policy=naming(*keys, requirements=required), now=NOW)
         found = review(locked, audit(*answers), standards=held).providers[0].problems
-        return [each.message for each in found if each.code == "signature-required"]
+        return [problem.message for problem in found if problem.code == "signature-required"]
 
     assert told((key(),), mirror()) == []
     (unnamed,) = told((), mirror())

@@ -158,9 +158,9 @@ def test_a_list_with_more_platforms_than_any_release_has_adds_none() -> None:
 
 def test_where_nothing_says_which_platforms_there_are_a_list_that_names_one_does_not_tell_of_all() -> None:
     """Some registries have a list for each platform."""
-    one = known(announced=None, answers={LINUX: answer()}, lists={LINUX: signed_sums(ONLY_LINUX)})
-    assert one.platforms is None
-    assert not one.complete
+    release = known(announced=None, answers={LINUX: answer()}, lists={LINUX: signed_sums(ONLY_LINUX)})
+    assert release.platforms is None
+    assert not release.complete
     named = f"{LINUX_ZH.value}  widget.zip\n"
     none = known(announced=None, answers={LINUX: answer(filename="widget.zip")}, lists={LINUX: signed_sums(named)})
     assert none.platforms is None
@@ -353,9 +353,9 @@ def test_a_finding_is_the_same_whatever_came_first() -> None:
 
     def made(order: list[Platform]) -> SourceAnswer:
         return known(
-            answers={each: answers[each] for each in order},
-            lists={each: lists[each] for each in order if each in lists},
-            downloads={each: downloads[each] for each in order if each in downloads},
+            answers={platform: answers[platform] for platform in order},
+            lists={platform: lists[platform] for platform in order if platform in lists},
+            downloads={platform: downloads[platform] for platform in order if platform in downloads},
             checked=dict.fromkeys(order),
         ).source_answer()
 

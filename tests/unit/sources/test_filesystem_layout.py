@@ -28,7 +28,9 @@ def _archive(base: Path, *names: str) -> None:
 
 
 def _seen(found: LocalProvider, base: Path) -> list[tuple[str, str, str]]:
-    return [(str(each.version), str(each.platform), str(each.path.relative_to(base))) for each in found.packages]
+    return [
+        (str(package.version), str(package.platform), str(package.path.relative_to(base))) for package in found.packages
+    ]
 
 
 def _names(base: Path, address: ProviderAddress = WIDGET) -> list[str]:
@@ -43,7 +45,7 @@ def test_an_unpacked_package_is_a_folder_below_its_version(tmp_path: Path) -> No
         ("1.2.3-rc.1+b", "darwin_arm64", f"{FOLDER}/1.2.3-rc.1+b/darwin_arm64"),
     ]
     assert not any(package.packed for package in found.packages)
-    assert [str(each.version) for each in found.of_version(Version(1, 2, 3))] == ["1.2.3"]
+    assert [str(package.version) for package in found.of_version(Version(1, 2, 3))] == ["1.2.3"]
     assert found.ignored == ()
 
 

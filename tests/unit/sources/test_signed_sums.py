@@ -225,8 +225,12 @@ def test_many_signers_of_a_long_list_are_observed_up_to_a_limit_those_that_vouch
         for number in range(27)
     ]
     listed = signed_sums(lines, *judgements)
-    seen = [each for digit, each in observations(listed) if isinstance(each, SignedBy) and each.line == 1]
-    assert [each.fingerprint for each in seen] == [f"{number:040}" for number in range(1, 26)]
+    seen = [
+        observation
+        for digit, observation in observations(listed)
+        if isinstance(observation, SignedBy) and observation.line == 1
+    ]
+    assert [signed_by.fingerprint for signed_by in seen] == [f"{number:040}" for number in range(1, 26)]
     known = zh_list([listed], complete=True)
     assert known is not None
     assert len(known.signers) == 26
@@ -240,7 +244,7 @@ def test_the_signers_of_several_lists_share_the_limit() -> None:
     judgements = [judgement(SignatureState.GOOD, fingerprint=f"{number:040}", position=number) for number in range(13)]
     lists = [signed_sums(lines, *judgements), signed_sums(lines.upper(), *judgements)]
     assert most_signers(lists) == 12
-    assert [each.message[:6] for each in left_out_signers(lists, source="direct")] == ["1 keys"] * 2
+    assert [problem.message[:6] for problem in left_out_signers(lists, source="direct")] == ["1 keys"] * 2
     assert not [*left_out_signers(lists[:1], source="direct")]
 
 

@@ -29,13 +29,13 @@ def test_what_somebody_has_put_in_its_place_is_neither_written_to_nor_removed(
         pass
     assert os.path.lexists(place)
     assert elsewhere.exists() is (planted == "a link")
-    assert b"ours" not in {each.read_bytes() for each in (place, elsewhere) if each.exists()}
+    assert b"ours" not in {path.read_bytes() for path in (place, elsewhere) if path.exists()}
 
 
 def test_each_has_a_name_of_its_own_that_nobody_knows_before(tmp_path: Path) -> None:
-    with written_beside(tmp_path / "file", b"1") as one, written_beside(tmp_path / "file", b"2") as other:
-        assert one != other
-        assert len(one.name) == len("file.") + 16 + len(".tmp")
+    with written_beside(tmp_path / "file", b"1") as path, written_beside(tmp_path / "file", b"2") as other:
+        assert path != other
+        assert len(path.name) == len("file.") + 16 + len(".tmp")
 
 
 def test_nobody_else_can_open_it_before_it_has_the_mode_of_the_file_that_it_replaces(

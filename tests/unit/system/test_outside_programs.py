@@ -40,7 +40,7 @@ def test_each_editor_is_told_the_line_in_its_own_way(programs: Path, editor: str
     file = programs / ".terraform.lock.hcl"
     command = editor_command({"PATH": str(programs), "EDITOR": editor}, file, 41)
     program = programs / editor.split(maxsplit=1)[0]
-    assert command == [str(program), *(each.replace("FILE", str(file)) for each in arguments)]
+    assert command == [str(program), *(argument.replace("FILE", str(file)) for argument in arguments)]
 
 
 def test_what_is_set_counts_before_the_environment_and_its_own_order(programs: Path) -> None:

@@ -25,11 +25,11 @@ def read(top: Path, folder: str = "root", limits: Limits | None = None) -> Requi
 
 
 def types(found: Required) -> set[str]:
-    return {address.type for each in found.requirements for address in each.addresses}
+    return {address.type for requirement in found.requirements for address in requirement.addresses}
 
 
 def uses(*names: str) -> str:
-    return "".join(f'provider "{each}" {{}}\n' for each in names)
+    return "".join(f'provider "{name}" {{}}\n' for name in names)
 
 
 def calls(*sources: str) -> str:

@@ -30,7 +30,7 @@ def spans(body: Body) -> list[Span]:
     """The places of all sources of calls."""
 
     def of(attributes: tuple[Attribute, ...]) -> list[Span]:
-        return [each.span for each in attributes if each.name == "source" and each.span is not None]
+        return [attribute.span for attribute in attributes if attribute.name == "source" and attribute.span is not None]
 
     return [span for block in body.of_type("module") for span in of(block.body.attributes)]
 

@@ -13,14 +13,17 @@ from lockwarden.core.values.addresses import ProviderAddress
 
 
 def module(*texts: str, test: str = "", override: str = "") -> Module:
-    files = [SourceFile(body=read_native(each)) for each in texts]
+    files = [SourceFile(body=read_native(text)) for text in texts]
     files += [SourceFile(body=read_native(test), test=True)] if test else []
     files += [SourceFile(body=read_native(override), override=True)] if override else []
     return module_of(files)
 
 
 def names(found: Module) -> set[str]:
-    return {str(min(each.addresses, key=str)).removeprefix("registry.opentofu.org/") for each in found.requirements}
+    return {
+        str(min(requirement.addresses, key=str)).removeprefix("registry.opentofu.org/")
+        for requirement in found.requirements
+    }
 
 
 def required(entry: str) -> str:

@@ -13,7 +13,7 @@ from lockwarden.tui.terminal import InputFilter
 
 def passed(*pieces: bytes) -> bytes:
     filtered = InputFilter()
-    return b"".join(filtered.feed(each) for each in pieces) + filtered.feed(b"", final=True)
+    return b"".join(filtered.feed(piece) for piece in pieces) + filtered.feed(b"", final=True)
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_what_is_pasted_with_escapes_is_no_keys_wherever_it_is_cut(one: int, two
     first, second = sorted((one, two))
     filtered = InputFilter()
     pieces = (data[:first], data[first:second], data[second:])
-    heard = list(XTermParser().feed(b"".join(filtered.feed(each) for each in pieces).decode()))
+    heard = list(XTermParser().feed(b"".join(filtered.feed(piece) for piece in pieces).decode()))
 
     assert [each.key for each in heard if isinstance(each, Key)] == ["j", "k"]
     assert [each.text for each in heard if isinstance(each, Paste)] == ["[1;31mA log in colours A[0m"]

@@ -120,7 +120,7 @@ def test_what_follows_a_document_matters_where_the_clients_read_it_as_a_whole(bo
 
 
 def test_a_list_of_versions_is_read_by_a_decoder_which_stops_behind_it() -> None:
-    assert [str(each) for each in read_versions(b'{"versions":[{"version":"1.0.0"}]}{').versions] == ["1.0.0"]
+    assert [str(version) for version in read_versions(b'{"versions":[{"version":"1.0.0"}]}{').versions] == ["1.0.0"]
 
 
 class Place(Struct, omit_defaults=True):

@@ -18,7 +18,7 @@ def test_they_answer_as_others_do() -> None:
     searched = late.search("- c3")
     assert searched is not None
     assert searched[0] == "c3"
-    assert [each[0] for each in late.finditer(text)] == ["a1", "b22"]
+    assert [match[0] for match in late.finditer(text)] == ["a1", "b22"]
     assert late.sub(lambda match: match[2], text) == "1 22"
     assert LatePattern(rb"(?i)x").sub(b"y", b"aX") == b"ay"
     assert LatePattern("X", re.IGNORECASE).match("x") is not None

@@ -25,7 +25,7 @@ def test_anything_else_is_refused_with_a_hint(text: str) -> None:
 
 def test_platforms_are_ordered_by_system_and_then_architecture() -> None:
     names = ["windows_386", "darwin_arm64", "linux_arm64", "linux_amd64", "darwin_amd64"]
-    assert [str(each) for each in sorted(map(Platform.parse, names))] == [
+    assert [str(platform) for platform in sorted(map(Platform.parse, names))] == [
         "darwin_amd64",
         "darwin_arm64",
         "linux_amd64",
@@ -36,7 +36,7 @@ def test_platforms_are_ordered_by_system_and_then_architecture() -> None:
 
 def test_popular_platforms_come_first_and_the_others_by_name() -> None:
     names = ["solaris_amd64", "darwin_arm64", "aix_ppc64", "linux_amd64"]
-    assert [str(each) for each in sorted(map(Platform.parse, names), key=by_popularity)] == [
+    assert [str(platform) for platform in sorted(map(Platform.parse, names), key=by_popularity)] == [
         "linux_amd64",
         "darwin_arm64",
         "aix_ppc64",

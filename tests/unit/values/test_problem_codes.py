@@ -66,7 +66,7 @@ def made_of_others() -> set[ProblemCode]:
     return {
         *(summary.code for summary in LockFileSummary),
         *(kind.code for kind in ChangeKind),
-        *(ProblemCode(f"archive-{each}") for each in OddityCode if each is not OddityCode.NO_EXECUTABLE),
+        *(ProblemCode(f"archive-{code}") for code in OddityCode if code is not OddityCode.NO_EXECUTABLE),
         *(package_code(ArchiveFault[each]) for each in members("ArchiveFault", "core/cache")),
         *(image_code(ArchiveFault[each]) for each in members("ArchiveFault", *OF_IMAGES)),
     }
@@ -94,7 +94,7 @@ def test_every_fault_of_an_archive_is_used() -> None:
 
 def test_every_summary_of_a_lock_file_is_used_and_has_a_code_of_its_own() -> None:
     assert members("LockFileSummary", "core/lockfile") == set(LockFileSummary.__members__)
-    assert len({each.code for each in LockFileSummary}) == len(LockFileSummary)
+    assert len({summary.code for summary in LockFileSummary}) == len(LockFileSummary)
     assert LockFileSummary.MISSING_SOURCE_ADDR_FOR_PROVIDER.code.value == "missing-source-addr-for-provider"
 
 
@@ -105,7 +105,9 @@ def severities() -> dict[ProblemCode, set[Severity]]:
         for node in nodes:
             pair: list[ast.expr] = []
             if isinstance(node, ast.Call):
-                pair = [each.value for name in ("code", "severity") for each in node.keywords if each.arg == name]
+                pair = [
+                    keyword.value for name in ("code", "severity") for keyword in node.keywords if keyword.arg == name
+                ]
             elif isinstance(node, ast.Tuple) and len(node.elts) == 4:
                 pair = node.elts[:2]
             if len(pair) < 2:

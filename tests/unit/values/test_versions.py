@@ -91,20 +91,20 @@ ASCENDING = [
 
 @table(("lower", "higher"), itertools.combinations(ASCENDING, 2))
 def test_versions_are_in_the_order_of_the_clients(lower: str, higher: str) -> None:
-    one, other = Version.parse(lower), Version.parse(higher)
-    assert one < other
-    assert one <= other
-    assert other > one
-    assert other >= one
+    version, other = Version.parse(lower), Version.parse(higher)
+    assert version < other
+    assert version <= other
+    assert other > version
+    assert other >= version
 
 
 def test_metadata_makes_versions_different_but_not_ordered() -> None:
-    one, other = Version.parse("1.0.0+a"), Version.parse("1.0.0+b")
-    assert one != other
-    assert not one < other
-    assert not other < one
-    assert one <= other <= one
-    assert one >= other >= one
+    version, other = Version.parse("1.0.0+a"), Version.parse("1.0.0+b")
+    assert version != other
+    assert not version < other
+    assert not other < version
+    assert version <= other <= version
+    assert version >= other >= version
 
 
 def test_the_sentinel_is_the_only_unspecified_version() -> None:

@@ -56,7 +56,7 @@ def test_what_could_mean_something_else_is_text_that_can_be_printed(url: str) ->
 def test_a_wrapped_link_leads_to_all_of_it() -> None:
     lines = linked(URLS[0]).fold(20)
     assert len(lines) > 1
-    assert all(_links(each) == {URLS[0]} for each in lines)
+    assert all(_links(line) == {URLS[0]} for line in lines)
 
 
 def _links(told: Content) -> set[str]:

@@ -80,7 +80,7 @@ class TestHowOftenThingsAreAsked:
         assert len(answer.signatures) == 1
         assert len(answer.lists[0].documents) == 1
         assert "secret" not in repr(answer)
-        assert len([each for each in answer.observations if isinstance(each[1], SignedBy)]) == 3
+        assert len([observation for observation in answer.observations if isinstance(observation[1], SignedBy)]) == 3
 
     def test_a_package_is_had_once_from_each_registry_that_gives_it(
         self, registry: Registry, publisher: Publisher

@@ -68,7 +68,7 @@ class TestListsOfChecksums:
         assert answer.lists == ()
         assert answer.signatures[0].conclusion.kind == "refused"
         assert not any(observation.vouches for _, observation in answer.observations)
-        computed = [each for _, each in answer.observations if isinstance(each, ComputedLocally)]
+        computed = [observation for _, observation in answer.observations if isinstance(observation, ComputedLocally)]
         assert len(computed) == 2
         assert all("its signature is bad" in each.refused for each in computed)
 
@@ -182,11 +182,11 @@ class TestReportedHashes:
         audit = registry.audit(ADDRESS)
         for platform, package in publisher.packages.items():
             reports = [
-                each
-                for each in audit.observations[Hash(package.h1)]
-                if isinstance(each, ReportedByRegistry) and each.shape is seen
+                observation
+                for observation in audit.observations[Hash(package.h1)]
+                if isinstance(observation, ReportedByRegistry) and observation.shape is seen
             ]
-            assert [each.vouches for each in reports] == [True]
+            assert [report.vouches for report in reports] == [True]
             expected = None if seen is ListShape.HASHES else Platform.parse(platform)
             assert reports[0].platform == expected
 
@@ -201,9 +201,9 @@ class TestReportedHashes:
         audit = registry.audit(ADDRESS)
         evidence = Evidence(audit, frozenset({LINUX}))
         report = next(
-            each
-            for each in audit.observations[Hash(lie)]
-            if isinstance(each, ReportedByRegistry) and each.platform == LINUX
+            observation
+            for observation in audit.observations[Hash(lie)]
+            if isinstance(observation, ReportedByRegistry) and observation.platform == LINUX
         )
         assert evidence.contradiction(Hash(lie), report)
 

@@ -44,9 +44,12 @@ TASKS = ClusterTasks(work=unused, package=unused, hold=unused, versions=unused, 
 MADE = [target(name) for name in ("one", "two", "three", "four")]
 PACKAGES = tuple(
     PlannedPackage(
-        key=package_key(each.download_url, each.digest), url=each.download_url, shasum=each.digest, subjects=()
+        key=package_key(made_target.download_url, made_target.digest),
+        url=made_target.download_url,
+        shasum=made_target.digest,
+        subjects=(),
     )
-    for each in MADE
+    for made_target in MADE
 )
 ASKED = AskedPackage(url="https://user:secret@dl.example.test/a.zip", zh=Hash("zh:" + "a" * 64), size=7, retries=2)
 
@@ -61,19 +64,19 @@ def _looks_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
 def lines(_: bytes, batch: bytes) -> bytes:
     """What an honest worker gives."""
     asked = msgspec.json.decode(batch, type=tuple[PlannedPackage, ...])
-    made = {each.digest: each for each in MADE}
+    made = {made_target.digest: made_target for made_target in MADE}
     return msgspec.json.encode(
         [
             JournalLine(
-                key=each.key,
-                url=each.url,
-                zh_expected=each.shasum,
+                key=package.key,
+                url=package.url,
+                zh_expected=package.shasum,
                 state=State.DONE,
-                zh=each.shasum,
-                size=len(made[each.shasum].body),
-                h1_archive=made[each.shasum].right_h1,
+                zh=package.shasum,
+                size=len(made[package.shasum].body),
+                h1_archive=made[package.shasum].right_h1,
             )
-            for each in asked
+            for package in asked
         ]
     )
 
@@ -100,7 +103,7 @@ def test_what_only_workers_could_do_that_are_gone_goes_to_others_and_is_done_onc
         return lines(settings, batch)
 
     client.work = dies_first
-    assert sorted(backfilled(client)) == sorted(each.key for each in PACKAGES)
+    assert sorted(backfilled(client)) == sorted(package.key for package in PACKAGES)
     # As many seats as before, and none of a worker that is gone.
     assert client.submitted[0][1] == ("tcp://a", "tcp://b")
     assert client.submitted[-1][1] == ("tcp://c", "tcp://d")
@@ -192,7 +195,7 @@ def test_a_worker_says_what_a_package_is_and_no_secret_of_this_machine_leaves_it
         assert (found.zh, found.size, found.archive_error.message) == (ASKED.zh, 7, "no archive")
         # Nothing of when and where, as of a package that was hashed here just now.
         assert (found.computed_on, dict(found.givers)) == (None, {})
-        assert [each.released for each in client.futures] == [True]
+        assert [future.released for future in client.futures] == [True]
     local, elsewhere = seen
     assert (local.http.ca_file, local.http.proxies) == (HTTP.ca_file, HTTP.proxies)
     assert (elsewhere.http.ca_file, elsewhere.http.proxies) == ("", {})
@@ -349,7 +352,7 @@ def test_what_this_machine_computed_is_known_later_and_what_others_said_only_now
             given = store.of_giver("registry x")
             await given.learn(package, promised=True, lasting=lasting)
             other = store.of_giver("registry y")
-            found += [await each.find(zh) is not None for each in (given, other)]
+            found += [await package_store.find(zh) is not None for package_store in (given, other)]
         async with PackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:
             found.append(await store.find(zh) is not None)
         async with FreshPackageStore(tmp_path / "cache", key=key, now=lambda: 1e9) as store:

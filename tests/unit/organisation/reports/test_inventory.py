@@ -62,12 +62,12 @@ def test_each_provider_is_told_with_its_versions_and_who_locks_them() -> None:
         held("c", review("x", (SILENT, VERSION, [LINUX_ZH]))),
     )
     uses = {use.address: use for use in found.providers}
-    assert list(uses) == sorted(uses, key=lambda each: each.sort_key)
-    told = [(str(each.version), each.labels, each.files) for each in uses[ADDRESS].releases]
+    assert list(uses) == sorted(uses, key=lambda address: address.sort_key)
+    told = [(str(release.version), release.labels, release.files) for release in uses[ADDRESS].releases]
     assert told == [("1.2.3", ("a",), 2), ("1.0.0", ("a@old", "b"), 2)]
     assert (uses[ADDRESS].repositories, uses[ADDRESS].files) == (("a", "b"), 4)
     assert {use.address for use in found.lone} == {LONE, BARE, SILENT}
-    signing = [uses[each].signing for each in (ADDRESS, BARE, SILENT)]
+    signing = [uses[address].signing for address in (ADDRESS, BARE, SILENT)]
     assert signing == [Signing.SIGNED, Signing.UNSIGNED, Signing.UNKNOWN]
 
 

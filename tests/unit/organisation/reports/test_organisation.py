@@ -97,7 +97,7 @@ def test_what_a_record_accepts_is_a_finding_no_more_and_is_told_as_approved() ->
     for held, severity, counts in ((Standards(), "error", (1, 0)), (standards, "note", (0, 1))):
         review_made = review_of([locked(LINUX_ZH, odd)], made, standards=held)
         found = tables(organisation(repository("a", {"x": review_made})))
-        (told,) = (each.finding for each in found.findings if each.finding.subject == str(odd))
+        (told,) = (finding.finding for finding in found.findings if finding.finding.subject == str(odd))
         assert (told.code, told.severity, told.approval is not None) == ("unexplained", severity, severity == "note")
         assert (found.repositories[0].unexplained, found.repositories[0].approved) == counts
         assert ("<strong>1</strong> <span>unexplained</span>" in page(found.result)) is (severity == "error")
@@ -197,7 +197,7 @@ def contrast(one: str, other: str) -> float:
 
 def luminance(colour: str) -> float:
     parts = [int(colour[at : at + 2], 16) / 255 for at in (1, 3, 5)]
-    red, green, blue = (each / 12.92 if each <= 0.04045 else ((each + 0.055) / 1.055) ** 2.4 for each in parts)
+    red, green, blue = (part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts)
     return 0.2126 * red + 0.7152 * green + 0.0722 * blue
 
 

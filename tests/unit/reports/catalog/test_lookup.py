@@ -26,7 +26,7 @@ def test_every_code_has_a_name_a_sense_and_an_advice(code: ProblemCode) -> None:
 
 def test_two_codes_never_share_a_name() -> None:
     names = [meaning_of(code).name.lower() for code in ProblemCode]
-    assert sorted({each for each in names if names.count(each) > 1}) == []
+    assert sorted({name for name in names if names.count(name) > 1}) == []
 
 
 def test_every_code_is_explained_under_one_subject() -> None:
@@ -34,7 +34,7 @@ def test_every_code_is_explained_under_one_subject() -> None:
 
 
 def test_a_code_is_spelt_as_its_member_is_called() -> None:
-    assert [each.name for each in ProblemCode] == [each.value.upper().replace("-", "_") for each in ProblemCode]
+    assert [code.name for code in ProblemCode] == [code.value.upper().replace("-", "_") for code in ProblemCode]
 
 
 def test_names_of_changes_are_those_that_the_review_has_but_for_near_names() -> None:

@@ -136,7 +136,7 @@ def test_the_base_has_its_sides_and_what_is_gone() -> None:
 
 def test_changes_come_heaviest_first_with_their_words() -> None:
     (changes,) = [each["changes"] for each in of(swapped())["lock_files"][0]["providers"] if each["changes"]]
-    assert [(each["kind"], each["severity"]) for each in changes] == [
+    assert [(change["kind"], change["severity"]) for change in changes] == [
         ("hashes swapped", "error"),
         ("protection removed", "warning"),
     ]

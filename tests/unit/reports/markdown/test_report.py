@@ -231,10 +231,10 @@ def test_the_report_stays_below_what_a_comment_can_hold_and_counts_what_it_leave
 
 def test_many_changed_providers_leave_room_for_what_speaks_against_committing() -> None:
     addresses = [ProviderAddress.parse(f"registry.example.test/acme/p{number}") for number in range(300)]
-    entries = [locked(zh("odd"), address=each) for each in addresses]
-    before = side(*(locked(zh("old"), address=each, version=OLD) for each in addresses))
+    entries = [locked(zh("odd"), address=address) for address in addresses]
+    before = side(*(locked(zh("old"), address=address, version=OLD) for address in addresses))
     review = review_of(
-        entries, *(audit(origin(), address=each) for each in addresses[:30]), standards=standards(before)
+        entries, *(audit(origin(), address=address) for address in addresses[:30]), standards=standards(before)
     )
     text = markdown_report(run_of(review))
     assert len(text.encode()) <= LIMIT
@@ -322,7 +322,7 @@ def bumped(path: str, *more: LockedProvider) -> Review:
 
 def others(count: int) -> list[LockedProvider]:
     addresses = (ProviderAddress.parse(f"registry.example.test/acme/p{number:04}") for number in range(count))
-    return [locked(zh("a"), address=each) for each in addresses]
+    return [locked(zh("a"), address=address) for address in addresses]
 
 
 def test_the_same_bump_in_many_files_is_told_once_with_the_files() -> None:

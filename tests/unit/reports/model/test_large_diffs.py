@@ -70,5 +70,5 @@ def test_a_file_of_thousands_of_lines_is_compared_so() -> None:
     after = [f"{each}!" if number % 7 == 0 else each for number, each in enumerate(before)]
     told = difference("".join(f"{each}\n" for each in before).encode(), "".join(f"{each}\n" for each in after).encode())
     assert told[0] == DiffLine(Sign.PLACE, "@@ -1,2500 +1,2500 @@")
-    assert applied(before, ((each.sign, each.text) for each in told)) == after
-    assert sum(each.sign is Sign.ADDED for each in told) == 358
+    assert applied(before, ((line.sign, line.text) for line in told)) == after
+    assert sum(line.sign is Sign.ADDED for line in told) == 358

@@ -49,7 +49,7 @@ def run(*source_answers: SourceAnswer) -> RunResult:
     entries = [
         locked(h1("x"), zh("x"), address=address, line=10 * place + 1) for place, address in enumerate(ADDRESSES)
     ]
-    audits = [audit(each, address=address) for each, address in zip(source_answers, ADDRESSES, strict=True)]
+    audits = [audit(result, address=address) for result, address in zip(source_answers, ADDRESSES, strict=True)]
     return run_of(review_of(entries, *audits))
 
 
@@ -58,7 +58,7 @@ def test_a_dead_host_is_told_once_with_the_providers_that_wait_for_it() -> None:
         plain = report.replace("`", "")
         assert plain.count("refused the connection") == 1
         assert plain.count(HINT) == 1
-        names = ", ".join(sorted(f"{each} 1.2.3" for each in ADDRESSES))
+        names = ", ".join(sorted(f"{address} 1.2.3" for address in ADDRESSES))
         assert "3 providers affected: " + names in plain
         assert "6 hashes of 3 providers" in plain
         assert "registry.example.test/acme/two 1.2.3: 2 hashes, lines 15-16" in plain
@@ -82,8 +82,8 @@ def test_offline_nobody_is_said_not_to_have_answered() -> None:
 
 def test_a_question_that_nobody_asked_for_several_providers_is_told_once() -> None:
     mirror = answer(MIRROR, outcome=Outcome.NOT_ASKED, detail="with --offline, nobody is asked", platforms=None)
-    entries = [locked(zh("linux_amd64"), address=each, line=10 * at + 1) for at, each in enumerate(ADDRESSES)]
-    result = run_of(review_of(entries, *(audit(origin_with(LINUX), mirror, address=each) for each in ADDRESSES)))
+    entries = [locked(zh("linux_amd64"), address=address, line=10 * at + 1) for at, address in enumerate(ADDRESSES)]
+    result = run_of(review_of(entries, *(audit(origin_with(LINUX), mirror, address=address) for address in ADDRESSES)))
     for report in (text_report(result), markdown_report(result)):
         assert report.count("nobody is asked") == 1
         assert "3 providers affected: " in report
@@ -172,7 +172,7 @@ def test_junit_tells_it_once_and_skips_each_provider_that_waits(result: RunResul
     assert text.count("refused the connection") == 1
     assert text.count(HINT) == 1
     assert "3 providers affected: " in text
-    cases = [each for each in ET.fromstring(text).iter("testcase") if each.get("name") != FILE_CASE]
+    cases = [element for element in ET.fromstring(text).iter("testcase") if element.get("name") != FILE_CASE]
     assert len(cases) == 3
     for case in cases:
         skipped = case.find("skipped")

@@ -118,7 +118,7 @@ def test_every_form_is_valid_and_holds_no_secret_and_nothing_that_acts(name: str
         assert "\x1b" not in text
         assert "##vso[" not in text
     tags = {each.content.strip() for each in tokens(said["markdown"]) if each.type.startswith("html")}
-    assert all(re.fullmatch(r"(</?details>|<summary>[^<]*</summary>|\n)*", each) for each in tags), tags
+    assert all(re.fullmatch(r"(</?details>|<summary>[^<]*</summary>|\n)*", tag) for tag in tags), tags
 
 
 @pytest.mark.parametrize(
@@ -190,10 +190,10 @@ def test_junit_has_a_case_for_every_call() -> None:
         "2",
         "1",
     )
-    assert {each.get("name") for each in b.iter("testcase")} == {"module noted"}
+    assert {element.get("name") for element in b.iter("testcase")} == {"module noted"}
     root = ET.fromstring(junit_report(result("uncalled", alone=True)))
     (lock, _) = root.iter("testsuite")
-    assert [each.get("name") for each in lock.iter("testcase")] == ["the configuration and the module lock"]
+    assert [element.get("name") for element in lock.iter("testcase")] == ["the configuration and the module lock"]
 
 
 def test_markdown_folds_notes_away_and_shows_what_objects() -> None:

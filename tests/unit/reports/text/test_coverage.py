@@ -22,7 +22,7 @@ def lines(
 
 
 def mirror(*platforms: Platform) -> SourceAnswer:
-    return answer(MIRROR, packages=[archive(str(each), each) for each in platforms], platforms=platforms)
+    return answer(MIRROR, packages=[archive(str(platform), platform) for platform in platforms], platforms=platforms)
 
 
 def test_nothing_is_said_where_nothing_stands_in_the_way() -> None:

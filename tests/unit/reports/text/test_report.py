@@ -143,9 +143,9 @@ def test_a_file_that_cannot_be_read_has_one_line() -> None:
         hint="add it",
         line=4,
     )
-    one = FileResult(path="x.hcl", problems=(problem,))
+    file = FileResult(path="x.hcl", problems=(problem,))
     two = FileResult(path="y.hcl", problems=(problem, problem))
-    text = text_report(RunResult(sources=(), files=(one, two)))
+    text = text_report(RunResult(sources=(), files=(file, two)))
     assert text == "x.hcl: Cannot be read: a brace is missing\ny.hcl: Cannot be read: 2 errors\n"
 
 

@@ -190,7 +190,7 @@ def test_hostile_text_stays_on_its_line_and_does_nothing() -> None:
 
 def test_the_base_is_named_in_full_where_it_was_not_written_so() -> None:
     short, full = side(locked(zh("x"))), side(locked(zh("x")), name="refs/remotes/origin/main")
-    known = [replace(each, ref="refs/remotes/origin/main") for each in (short, full)]
+    known = [replace(base_side, ref="refs/remotes/origin/main") for base_side in (short, full)]
     assert base_name(known[:1]) == "origin/main (refs/remotes/origin/main, c0ffee012345)"
     assert base_name(known[1:]) == "refs/remotes/origin/main (c0ffee012345)"
     assert base_name([short]) == "origin/main (c0ffee012345)"

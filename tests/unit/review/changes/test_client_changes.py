@@ -78,4 +78,4 @@ def test_nothing_is_said_where_a_side_names_the_same_or_had_no_such_file(sides: 
 def test_a_file_of_the_base_that_cannot_be_read_still_says_whose_it_was() -> None:
     unreadable = side(TOFU, there=False)
     found = client_problems((side(None, name="ours"), unreadable), lock_file(TERRAFORM, judged_by=TOFU), given=None)
-    assert [" named OpenTofu at main: " in each.message for each in found] == [True]
+    assert [" named OpenTofu at main: " in problem.message for problem in found] == [True]

@@ -54,7 +54,7 @@ def changes(before: LockedProvider | None, after: LockedProvider | None, known: 
 
 
 def kinds(before: LockedProvider, after: LockedProvider, known: Audit | None = BOTH) -> list[tuple[ChangeKind, str]]:
-    return [(each.kind, each.severity.value) for each in changes(before, after, known)]
+    return [(change.kind, change.severity.value) for change in changes(before, after, known)]
 
 
 def against(before: str, after: str, known: Audit = BOTH) -> Review:
@@ -71,7 +71,7 @@ class TestWeight:
     def test_the_classes_weigh_as_the_issue_lists_them(self) -> None:
         order = [K.HASHES_SWAPPED, K.PROTECTION_REMOVED, K.VERSION_DOWN, K.NEW_SIGNER, K.NEW_PROVIDER, K.NEAR_NAME]
         order += [K.UPGRADE, K.PLATFORMS_ADDED]
-        assert sorted(order, key=lambda each: each.weight) == order
+        assert sorted(order, key=lambda kind: kind.weight) == order
         assert K.HASHES_SWAPPED.weight == 0
 
     def test_a_class_has_a_code_for_reports(self) -> None:
@@ -110,8 +110,8 @@ class TestSwapped:
 
     def test_each_scheme_is_told_of_its_own(self) -> None:
         found = changes(entry(LINUX_H1, LINUX_ZH), entry(PLANTED_H1, PLANTED_ZH))
-        assert [each.kind for each in found][:2] == [K.HASHES_SWAPPED, K.HASHES_SWAPPED]
-        assert ["h1" in each.message.split(" hashes")[0] for each in found][:2] == [True, False]
+        assert [change.kind for change in found][:2] == [K.HASHES_SWAPPED, K.HASHES_SWAPPED]
+        assert ["h1" in change.message.split(" hashes")[0] for change in found][:2] == [True, False]
 
     def test_a_hash_that_can_never_match_displaces_one_all_the_same(self) -> None:
         assert kinds(entry(LINUX_ZH, DARWIN_ZH), entry(NEVER, DARWIN_ZH))[0] == (K.HASHES_SWAPPED, "error")
@@ -123,7 +123,7 @@ class TestSwapped:
         assert kinds(entry(LINUX_H1), entry(DARWIN_H1), ONLY_LINUX)[0] == (K.HASHES_SWAPPED, "error")
 
     def test_an_h1_only_lock_file_is_held_against_the_mirror_that_it_is_of(self) -> None:
-        seen = [(h1(str(each)), computed(each, source=MIRROR)) for each in (LINUX, DARWIN)]
+        seen = [(h1(str(platform)), computed(platform, source=MIRROR)) for platform in (LINUX, DARWIN)]
         known = audit(answer(MIRROR, *seen, platforms=[LINUX, DARWIN]))
         assert kinds(entry(LINUX_H1), entry(DARWIN_H1), known) == [
             (K.PROTECTION_REMOVED, "warning"),
@@ -158,8 +158,10 @@ class TestProtection:
 
     @pytest.mark.parametrize("left", [(), (Hash("h9:x"),)])
     def test_no_usable_hash_left_is_an_error_said_once(self, left: tuple[Hash, ...]) -> None:
-        found = [each for each in changes(entry(LINUX_H1, LINUX_ZH), entry(*left)) if each.kind is K.PROTECTION_REMOVED]
-        assert [each.severity for each in found] == [Severity.ERROR]
+        found = [
+            change for change in changes(entry(LINUX_H1, LINUX_ZH), entry(*left)) if change.kind is K.PROTECTION_REMOVED
+        ]
+        assert [change.severity for change in found] == [Severity.ERROR]
         assert "every client accepts any package for it" in found[0].message
 
     @pytest.mark.parametrize(
@@ -213,7 +215,7 @@ class TestProtection:
 
     def test_a_platform_whose_every_hash_went_is_lost(self) -> None:
         found = changes(entry(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH), entry(LINUX_H1, LINUX_ZH))
-        assert [(each.kind, each.severity) for each in found] == [
+        assert [(change.kind, change.severity) for change in found] == [
             (K.PROTECTION_REMOVED, Severity.WARNING),
             (K.HASHES_REMOVED, Severity.NOTE),
         ]
@@ -272,7 +274,7 @@ class TestProtection:
         self, now: tuple[Hash, ...], told: bool
     ) -> None:
         before = entry(*(made(name) for made in (h1, zh) for name in "xyz"), version="1.2.2")
-        assert any("fewer platforms" in each.message for each in changes(before, entry(*now))) is told
+        assert any("fewer platforms" in change.message for change in changes(before, entry(*now))) is told
 
 
 class TestVersions:

@@ -73,12 +73,12 @@ class TestSides:
         assert Standards(sides=(self.OURS,)).has_base
 
     def test_an_entry_that_is_as_on_either_side_of_a_merge_brings_nothing_new(self) -> None:
-        for each in (A, B):
-            assert changes_of(ADDRESS, entry(each), (self.OURS, self.THEIRS)) == ()
+        for hash_ in (A, B):
+            assert changes_of(ADDRESS, entry(hash_), (self.OURS, self.THEIRS)) == ()
 
     def test_an_entry_that_is_as_on_neither_side_is_reviewed_against_both(self) -> None:
         found = changes_of(ADDRESS, entry(A, B), (self.OURS, self.THEIRS))
-        assert [(each.side.name, each.change.added) for each in found] == [("HEAD", {B}), ("MERGE_HEAD", {A})]
+        assert [(change.side.name, change.change.added) for change in found] == [("HEAD", {B}), ("MERGE_HEAD", {A})]
 
     def test_a_lock_file_that_was_not_there_had_no_entry(self) -> None:
         new = base(None)
@@ -99,7 +99,7 @@ class TestSides:
         empty = lock_file()
         assert list(removed_entries(empty, ())) == []
         assert list(removed_entries(empty, (base(None),))) == []
-        assert [each.address for each in removed_entries(empty, (self.OURS, self.THEIRS))] == [ADDRESS]
+        assert [provider.address for provider in removed_entries(empty, (self.OURS, self.THEIRS))] == [ADDRESS]
         assert list(removed_entries(empty, (self.OURS, base(empty)))) == []
         assert list(removed_entries(lock_file(entry_text(C)), (self.OURS,))) == []
 
@@ -107,7 +107,7 @@ class TestSides:
         begun = Review.start(
             lock_file(), settings=ClientSettings(), platforms=[], standards=Standards(sides=(self.OURS,))
         )
-        assert [each.address for each in begun.removed] == [ADDRESS]
+        assert [provider.address for provider in begun.removed] == [ADDRESS]
 
 
 class TestHashesThatMoved:
@@ -130,7 +130,7 @@ class TestHashesThatMoved:
             lock_file(entry_text(linux, A)), settings=ClientSettings(), platforms=[LINUX], standards=standards
         )
         rows = {row.hash: row for row in begun.with_audit(audit(origin_with(LINUX))).providers[0].rows}
-        assert {each: row.moved for each, row in rows.items()} == {
+        assert {hash_: row.moved for hash_, row in rows.items()} == {
             linux: Moved.ADDED,
             A: Moved.ADDED,
             own: Moved.REMOVED,
@@ -162,7 +162,7 @@ class TestMergedChanges:
         ours = base(lock_file(entry_text(A, constraints="1.2.3")), name="HEAD")
         theirs = base(lock_file(entry_text(B, C, version="1.2.2", constraints="1.2.3")), name="MERGE_HEAD")
         changes = Standards(sides=(theirs, ours)).changes(entry(B, C, constraints="~> 1.2"), None)
-        assert [each.kind for each in changes] == [
+        assert [change.kind for change in changes] == [
             ChangeKind.HASHES_SWAPPED,
             ChangeKind.UPGRADE,
             ChangeKind.CONSTRAINTS_CHANGED,
@@ -172,7 +172,10 @@ class TestMergedChanges:
         ours = base(lock_file(entry_text(C, h1("d"), version="1.2.2")), name="HEAD")
         theirs = base(lock_file(entry_text(C, A)), name="MERGE_HEAD")
         changes = Standards(sides=(ours, theirs)).changes(entry(C), None)
-        assert [each.severity for each in changes if each.kind is ChangeKind.PROTECTION_REMOVED] == ["error", "warning"]
+        assert [change.severity for change in changes if change.kind is ChangeKind.PROTECTION_REMOVED] == [
+            "error",
+            "warning",
+        ]
 
     def test_a_file_that_only_changed_its_layout_has_no_changes(self) -> None:
         before = parse((HEADER + entry_text(A, B)).encode(), path="x")
@@ -206,4 +209,4 @@ class TestAnUnreadableSide:
         told = {row.hash: row.reasons[-1].text for row in done.providers[0].rows}
         assert told[B] == "added in this change: it is not locked at MERGE_HEAD"
         assert "the lock file cannot be read at HEAD: nothing was compared with it" in list(change_lines(done))
-        assert [each.address for each in removed_entries(lock_file(), standards.sides)] == [ADDRESS]
+        assert [provider.address for provider in removed_entries(lock_file(), standards.sides)] == [ADDRESS]

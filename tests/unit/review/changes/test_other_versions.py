@@ -47,7 +47,7 @@ def after(version: str, *hashes: Hash, before: str, known: Audit | None = None) 
 
 
 def alarms(done: Review) -> list[str]:
-    return [each.message for each in done.providers[0].problems if each.code == CODE]
+    return [problem.message for problem in done.providers[0].problems if problem.code == CODE]
 
 
 OLD = entry_text(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2")
@@ -90,8 +90,8 @@ def test_rows_say_whose_hashes_they_are_instead_of_advising_to_drop_them() -> No
     done = after("1.2.3", OLD_ZH, OLD_H1, before=OLD, known=NEW)
     rows = {row.hash: row for row in done.providers[0].rows}
     assert rows[OLD_ZH].verdict is Verdict.DISOWNED
-    for each in (OLD_ZH, OLD_H1):
-        texts = [reason.text for reason in rows[each].reasons]
+    for hash_ in (OLD_ZH, OLD_H1):
+        texts = [reason.text for reason in rows[hash_].reasons]
         assert texts[0] == "belongs to 1.2.2, as locked at main"
         assert not any(text.startswith("drop it") for text in texts)
         assert any("go back to the version" in text for text in texts)
@@ -99,7 +99,7 @@ def test_rows_say_whose_hashes_they_are_instead_of_advising_to_drop_them() -> No
 
 def test_one_equal_zh_is_only_told() -> None:
     done = after("1.2.3", OLD_ZH, *OWN, before=OLD, known=NEW)
-    (row,) = [each for each in done.providers[0].rows if each.hash == OLD_ZH]
+    (row,) = [hash_row for hash_row in done.providers[0].rows if hash_row.hash == OLD_ZH]
     assert "also of 1.2.2, as locked at main: it may be of a file that both releases have" in map(str, row.reasons)
 
 
@@ -161,7 +161,7 @@ class TestOneRun:
             assert f"2 of 3 hashes of it are also those of {other}, as locked in {place}: only one of the two" in told
             reasons = {row.hash: row.reasons[0].text for row in done.providers[0].rows if row.hash != manifest}
             assert set(reasons.values()) == {f"also of {other}, as locked in {place}: only one of the two can be right"}
-            (row,) = (each for each in done.providers[0].rows if each.hash == manifest)
+            (row,) = (hash_row for hash_row in done.providers[0].rows if hash_row.hash == manifest)
             assert "it may be of a file that both releases have" in row.reasons[-1].text
 
     def test_of_several_versions_that_have_a_hash_the_likeliest_is_named(self) -> None:
@@ -238,7 +238,7 @@ class TestHistory:
         past = LockedElsewhere.of(entry(OLD_H1 if again else h1("x")), "in the history of main")
         side = base(lock_file(entry_text(h1("there"))), name="main")
         done = review([OLD_H1], standards=Standards(sides=(side,), before={ADDRESS: (past,)}))
-        (swap,) = [each for each in done.providers[0].changes if each.kind is ChangeKind.HASHES_SWAPPED]
+        (swap,) = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert swap.severity is (Severity.WARNING if again else Severity.ERROR)
         assert ("locked for 1.2.3 before, in the history of main" in swap.message) is again
         assert ("lockwarden lock --platform OS_ARCH" in swap.hint) is again
@@ -263,9 +263,9 @@ class TestHistory:
         side = base(lock_file(entry_text(*gone)), name="main")
         standards = Standards(sides=(side,), before={ADDRESS: (past, wrong)})
         done = review(OWN, *([known] if known else []), standards=standards)
-        swaps = [each for each in done.providers[0].changes if each.kind is ChangeKind.HASHES_SWAPPED]
-        assert {each.severity for each in swaps} == {severity}
+        swaps = [change for change in done.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
+        assert {swap.severity for swap in swaps} == {severity}
         told = "those that went belong to 1.2.2, as locked in the history of main"
-        assert all((told in each.message) is (severity is Severity.WARNING) for each in swaps)
-        assert all(each.hint.startswith("taking them out mends") is (severity is Severity.WARNING) for each in swaps)
-        assert not any("nothing confirms" in each.message for each in swaps if severity is Severity.WARNING)
+        assert all((told in swap.message) is (severity is Severity.WARNING) for swap in swaps)
+        assert all(swap.hint.startswith("taking them out mends") is (severity is Severity.WARNING) for swap in swaps)
+        assert not any("nothing confirms" in swap.message for swap in swaps if severity is Severity.WARNING)

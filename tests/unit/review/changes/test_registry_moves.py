@@ -39,9 +39,9 @@ def against(before: str, after: str) -> Review:
 )
 def test_a_move_is_one_change(old: str, new: str, version: str, kinds: list[ChangeKind]) -> None:
     done = against(entry_text(A, address=old), entry_text(B, address=new, version=version))
-    assert [each.kind for each in done.providers[0].changes] == kinds
+    assert [change.kind for change in done.providers[0].changes] == kinds
     assert done.removed == ()
-    moved = next(each for each in done.providers[0].changes if each.kind is ChangeKind.REGISTRY_MOVED)
+    moved = next(change for change in done.providers[0].changes if change.kind is ChangeKind.REGISTRY_MOVED)
     assert f"{old} at main moved to {new}" in moved.message
     assert ("at version 1.2.3" in moved.message) is (version == "1.2.3")
 
@@ -60,11 +60,13 @@ def test_what_a_move_takes_away_is_weighed_as_at_a_new_version(
 ) -> None:
     done = against(entry_text(A, zh("a"), address=OLD), entry_text(*kept, address=NEW, version=version))
     lost = [
-        (each.kind, each.severity) for each in done.providers[0].changes if each.kind is ChangeKind.PROTECTION_REMOVED
+        (change.kind, change.severity)
+        for change in done.providers[0].changes
+        if change.kind is ChangeKind.PROTECTION_REMOVED
     ]
     assert lost == told
     # The hashes that went were of other packages.
-    assert "put the hashes back" not in {each.hint for each in done.providers[0].changes}
+    assert "put the hashes back" not in {change.hint for change in done.providers[0].changes}
 
 
 def test_a_move_tells_other_constraints_and_hashes_that_stayed_while_the_version_changed() -> None:
@@ -73,11 +75,11 @@ def test_a_move_tells_other_constraints_and_hashes_that_stayed_while_the_version
         entry_text(A, zh("a"), address=NEW, version="1.2.4", constraints=">= 1.0.0"),
     )
     (provider,) = done.providers
-    assert ChangeKind.CONSTRAINTS_CHANGED in {each.kind for each in provider.changes}
-    (alarm,) = (each for each in provider.problems if each.code == "hashes-of-another-version")
+    assert ChangeKind.CONSTRAINTS_CHANGED in {change.kind for change in provider.changes}
+    (alarm,) = (problem for problem in provider.problems if problem.code == "hashes-of-another-version")
     assert f"belong to 1.2.3, as locked at main for {OLD}" in alarm.message
     same = against(entry_text(A, zh("a"), address=OLD), entry_text(A, zh("a"), address=NEW))
-    assert "hashes-of-another-version" not in {each.code for each in same.providers[0].problems}
+    assert "hashes-of-another-version" not in {problem.code for problem in same.providers[0].problems}
 
 
 def test_a_hash_that_came_along_was_locked_for_the_old_address() -> None:
@@ -91,14 +93,14 @@ def test_a_hash_that_came_along_was_locked_for_the_old_address() -> None:
 
 def test_what_is_beside_the_old_entry_is_new_and_what_is_of_another_registry_is_removed() -> None:
     both = against(entry_text(A, address=OLD), entry_text(B, address=NEW) + entry_text(A, address=OLD))
-    assert ChangeKind.NEW_PROVIDER in {each.kind for row in both.providers for each in row.changes}
+    assert ChangeKind.NEW_PROVIDER in {change.kind for row in both.providers for change in row.changes}
     other = against(entry_text(A, address=ELSEWHERE), entry_text(B, address=NEW))
-    assert ChangeKind.NEW_PROVIDER in {each.kind for each in other.providers[0].changes}
-    assert [str(each.address) for each in other.removed] == [ELSEWHERE]
+    assert ChangeKind.NEW_PROVIDER in {change.kind for change in other.providers[0].changes}
+    assert [str(provider.address) for provider in other.removed] == [ELSEWHERE]
     had_both = against(entry_text(A, address=OLD) + entry_text(B, address=NEW), entry_text(A, address=NEW))
-    assert [str(each.address) for each in had_both.removed] == [OLD]
+    assert [str(provider.address) for provider in had_both.removed] == [OLD]
 
 
 def test_only_the_default_registries_have_twins() -> None:
-    assert [str(each) for each in twins(ProviderAddress.parse(OLD))] == [NEW]
+    assert [str(address) for address in twins(ProviderAddress.parse(OLD))] == [NEW]
     assert list(twins(ProviderAddress.parse(ELSEWHERE))) == []

@@ -65,7 +65,7 @@ def test_what_is_not_known_is_open_with_its_reasons(required: Required, had: boo
 def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -> None:
     addresses = [ProviderAddress.parse(f"registry.example.test/acme/p{number:02}") for number in range(14)]
     needed, open_ = addresses[:13], addresses[13]
-    gone = [entry(zh("a"), address=str(each)) for each in addresses]
+    gone = [entry(zh("a"), address=str(address)) for address in addresses]
     required = Required(requirements=needing(*needed).requirements, found=True, open=("it is broken",))
     error, warning = absence_problems(gone, EMPTY, required, base="main", had_configuration=True)
     assert (error.code, warning.code) == ("entry-removed", "requirement-open")
@@ -75,7 +75,7 @@ def test_where_nothing_is_left_what_is_alike_is_said_once_with_all_that_went() -
 
     left = lock_file(entry_text(zh("a"), address=str(OURS)))
     several = list(absence_problems(gone, left, required, base="main", had_configuration=True))
-    assert [each.code for each in several] == ["entry-removed"] * 13 + ["requirement-open"]
+    assert [problem.code for problem in several] == ["entry-removed"] * 13 + ["requirement-open"]
 
     unknown = Required(found=True, open=("one", "two"))
     (both,) = absence_problems(gone[:2], EMPTY, unknown, base="main", had_configuration=True)
@@ -120,9 +120,9 @@ def test_what_only_the_other_client_requires_is_open() -> None:
 def test_the_same_provider_at_the_other_default_registry_takes_its_place_where_the_host_is_left_open() -> None:
     moved = lock_file(entry_text(zh("a"), address=str(OURS)))
     assert told(needing(OURS, THEIRS), after=moved, address=THEIRS) == []
-    assert [each.code for each in told(needing(THEIRS), after=moved, address=THEIRS)] == ["entry-removed"]
-    assert [each.code for each in told(needing(OURS, THEIRS), address=THEIRS)] == ["entry-removed"]
-    assert [each.code for each in told(needing(ADDRESS), after=moved)] == ["entry-removed"]
+    assert [problem.code for problem in told(needing(THEIRS), after=moved, address=THEIRS)] == ["entry-removed"]
+    assert [problem.code for problem in told(needing(OURS, THEIRS), address=THEIRS)] == ["entry-removed"]
+    assert [problem.code for problem in told(needing(ADDRESS), after=moved)] == ["entry-removed"]
 
 
 @pytest.mark.parametrize("code", sorted(OPEN_CODES))

@@ -50,7 +50,7 @@ def held(before: SourceAnswer | None, after: SourceAnswer, rules: Policy = NO_PO
 
 
 def told(done: Review) -> list[Change]:
-    return [each for each in done.providers[0].changes if each.kind is not ChangeKind.UPGRADE]
+    return [change for change in done.providers[0].changes if change.kind is not ChangeKind.UPGRADE]
 
 
 class TestAnotherKey:
@@ -74,18 +74,18 @@ class TestAnotherKey:
             signed_by(STRANGER, "A" * 40, downloaded=[LINUX]),
             policy(key(STRANGER)),
         )
-        assert [each.severity for each in told(done)] == [Severity.NOTE]
+        assert [change.severity for change in told(done)] == [Severity.NOTE]
         assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
 
     def test_a_policy_that_names_the_old_key_makes_it_the_alarm_which_comes_first(self) -> None:
         done = held(signed_by(FINGERPRINT, listed_too=[LINUX]), signed_by(STRANGER, downloaded=[LINUX]), policy(key()))
-        assert [each.code for each in done.providers[0].problems[:2]] == ["key-changed", "change-new-signer"]
+        assert [problem.code for problem in done.providers[0].problems[:2]] == ["key-changed", "change-new-signer"]
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_one_key_that_stays_is_enough(self) -> None:
-        one, both = (signed_by(*signers, listed_too=[LINUX]) for signers in ([FINGERPRINT], [STRANGER, FINGERPRINT]))
-        assert told(held(one, both)) == []
-        assert told(held(both, one)) == []
+        result, both = (signed_by(*signers, listed_too=[LINUX]) for signers in ([FINGERPRINT], [STRANGER, FINGERPRINT]))
+        assert told(held(result, both)) == []
+        assert told(held(both, result)) == []
 
     def test_one_document_by_a_stranger_is_told_though_another_is_by_the_old_key(self) -> None:
         (change,) = told(held(signed_by(FINGERPRINT, listed_too=[LINUX]), two_documents([FINGERPRINT], [STRANGER])))
@@ -94,7 +94,7 @@ class TestAnotherKey:
     def test_the_same_version_needs_no_comparison(self) -> None:
         side = base(lock_file(entry_text(*OWN)), audit(signed_by(FINGERPRINT, listed_too=[LINUX])))
         done = review(OWN[:1], audit(signed_by(STRANGER, downloaded=[LINUX])), standards=Standards(sides=(side,)))
-        assert ChangeKind.NEW_SIGNER not in {each.kind for each in done.providers[0].changes}
+        assert ChangeKind.NEW_SIGNER not in {change.kind for change in done.providers[0].changes}
 
 
 class TestNoSignatureAnyMore:

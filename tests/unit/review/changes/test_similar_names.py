@@ -126,7 +126,7 @@ class TestAddresses:
         assert back == NearName("host", "bucherei.example.test", "bücherei.example.test")
 
     def test_both_parts_can_be_near(self) -> None:
-        assert [each.part for each in near("registry-opentofu.org/hashic0rp/aws")] == ["host", "namespace"]
+        assert [name.part for name in near("registry-opentofu.org/hashic0rp/aws")] == ["host", "namespace"]
 
     def test_names_that_were_there_before_are_not_near_whatever_they_look_like(self) -> None:
         assert near("hashic0rp/aws", "hashic0rp/other") == ()
@@ -165,6 +165,6 @@ class TestChange:
         assert "(а is CYRILLIC SMALL LETTER A)" in alike.message
 
     def test_a_new_provider_whose_name_is_far_from_all_is_only_new(self) -> None:
-        assert [each.kind for each in self.changes("registry.opentofu.org/grafana/grafana")] == [
+        assert [change.kind for change in self.changes("registry.opentofu.org/grafana/grafana")] == [
             ChangeKind.NEW_PROVIDER
         ]

@@ -20,7 +20,7 @@ WORLD = every_verdict()
 
 def listed(review: Review) -> frozenset[HashKey]:
     """Every hash, as where nothing is filtered."""
-    return frozenset(key for each in review.providers for key in keys_of(each, each.rows))
+    return frozenset(key for provider in review.providers for key in keys_of(provider, provider.rows))
 
 
 def test_one_hash_goes_round_what_its_verdict_allows() -> None:
@@ -125,7 +125,10 @@ def test_accepting_while_providers_wait_says_so() -> None:
 def test_no_bulk_decision_ever_adds_or_keeps_a_finding() -> None:
     review = audited()
     source_answers = {
-        HashKey.of(each.address, row.hash) for each in review.providers for row in each.rows if row.verdict.is_finding
+        HashKey.of(provider.address, row.hash)
+        for provider in review.providers
+        for row in provider.rows
+        if row.verdict.is_finding
     }
 
     assert len(source_answers) == 2

@@ -19,7 +19,7 @@ AT = datetime(2026, 6, 1, 12, tzinfo=UTC)
 
 
 def keys(provider: ProviderReview, *hashes: Hash) -> tuple[HashKey, ...]:
-    return tuple(HashKey.of(provider.address, each) for each in hashes)
+    return tuple(HashKey.of(provider.address, hash_) for hash_ in hashes)
 
 
 def test_a_record_can_accept_unexplained_hashes_and_additions_never_disowned_or_signed_ones() -> None:
@@ -59,8 +59,10 @@ def test_a_hash_without_a_signature_can_be_recorded_where_the_policy_requires_on
     unsigned = replace(
         changed().audits[1],
         source_answers=tuple(
-            replace(each, signatures=(), observations=tuple(o for o in each.observations if o[1].kind != "signed by"))
-            for each in changed().audits[1].source_answers
+            replace(
+                result, signatures=(), observations=tuple(o for o in result.observations if o[1].kind != "signed by")
+            )
+            for result in changed().audits[1].source_answers
         ),
     )
     required = b'require {\n  providers = ["*/*/*"]\n  signed    = true\n}\n'

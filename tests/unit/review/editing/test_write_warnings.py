@@ -39,8 +39,8 @@ def deciding(
     audits = () if known is None else (known,)
     begun = review(locked, *audits, platforms=platforms, standards=standards)
     address = begun.providers[0].address
-    choices = [(HashKey.of(address, each), Decision.DROP) for each in drop]
-    choices += [(HashKey.of(address, each), Decision.ADD) for each in add]
+    choices = [(HashKey.of(address, hash_), Decision.DROP) for hash_ in drop]
+    choices += [(HashKey.of(address, hash_), Decision.ADD) for hash_ in add]
     return begun.with_decisions(begun.decisions.decide(choices))
 
 
@@ -156,7 +156,7 @@ def test_while_the_audit_runs_what_a_write_causes_is_not_known() -> None:
     assert told(deciding(OWN, drop=OWN[:1], known=None)) == [
         (Consequence.NOT_AUDITED, "its audit has not ended, so what this causes is not known")
     ]
-    assert [each for each, _ in told(deciding(OWN, drop=OWN, known=None))] == [
+    assert [consequence for consequence, _ in told(deciding(OWN, drop=OWN, known=None))] == [
         Consequence.NO_PROTECTION,
         Consequence.NOT_AUDITED,
     ]
@@ -182,7 +182,7 @@ def test_going_back_to_a_file_without_protection_is_told_like_writing_it() -> No
     bare, protected = review((), BOTH), review(OWN, BOTH)
     warnings = warnings_of_going_back(protected, bare.lock_file.entries)
 
-    assert [each.consequence for each in warnings] == [Consequence.NO_PROTECTION]
+    assert [warning.consequence for warning in warnings] == [Consequence.NO_PROTECTION]
     assert stripped(warnings) == (protected.providers[0].address,)
     assert warnings_of_going_back(bare, protected.lock_file.entries) == ()
     assert warnings_of_going_back(protected, protected.lock_file.entries) == ()

@@ -63,7 +63,7 @@ def test_only_decisions_that_change_the_file_would_be_lost() -> None:
 
     assert unwritten(review) == ()
     assert unwritten(deciding(review, (SUSPECT, Decision.KEEP))) == ()
-    assert {(HashKey.of(each.address, row.hash), what) for each, row, what in unwritten(decided)} == {
+    assert {(HashKey.of(provider.address, row.hash), what) for provider, row, what in unwritten(decided)} == {
         (SUSPECT, Decision.DROP),
         (NEW, Decision.ADD),
     }

@@ -61,7 +61,7 @@ class TestWhichRecordHolds:
         assert record.holds(TODAY) is holds
         row = row_of(held(STRANGE, records=(record,)), STRANGE)
         assert (row.approval is record) is holds
-        told = " ".join(each.text for each in row.reasons)
+        told = " ".join(reason.text for reason in row.reasons)
         assert ("which is still to come, and does not count" in told) is not holds
         assert "held until" not in told
 
@@ -104,7 +104,7 @@ class TestWhatItAccepts:
             "approved by Ann <ann@example.test> on 2026-05-20, until 2026-06-02: built in house"
         )
         assert row.reasons[0].evidence == (".lockwarden/approvals.hcl line 1",)
-        assert Tone.ADVICE not in {each.tone for each in row.reasons}
+        assert Tone.ADVICE not in {reason.tone for reason in row.reasons}
         assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
         assert done.providers[0].approved == 1
 
@@ -118,7 +118,7 @@ class TestWhatItAccepts:
 
     def test_one_hash_of_two_leaves_the_other_a_finding(self) -> None:
         done = held(STRANGE, h1("second"), records=(approval(STRANGE),))
-        assert [row_of(done, each).objects for each in (STRANGE, h1("second"))] == [False, True]
+        assert [row_of(done, hash_).objects for hash_ in (STRANGE, h1("second"))] == [False, True]
         assert done.exit_code is ExitCode.FINDINGS
 
     def test_a_disowned_hash_is_never_accepted_and_the_row_says_so(self) -> None:
@@ -192,10 +192,10 @@ class TestSignedRecords:
     def test_who_signed_a_record_is_told_beside_who_says_so_and_is_among_the_hashs_signers(self) -> None:
         done = held(STRANGE, records=(replace(approval(STRANGE), signature=SIGNATURE),))
         row = row_of(done, STRANGE)
-        told = next(each for each in row.reasons if "signed by" in each.text)
+        told = next(reason for reason in row.reasons if "signed by" in reason.text)
         assert (told.tone, told.evidence) == (Tone.FOR, (".lockwarden.hcl line 3",))
         assert "Ada (SHA256:lbms), sshsig, serial 7" in told.text
-        assert [each.name for each in row.disposition.signed_otherwise_by] == ["SHA256:lbms"]
+        assert [signer.name for signer in row.disposition.signed_otherwise_by] == ["SHA256:lbms"]
         assert row.disposition.signed_by_fingerprints == frozenset()
         assert row.verdict is Verdict.UNEXPLAINED
         assert done.exit_code is ExitCode.NOTHING_TO_OBJECT
@@ -212,7 +212,7 @@ class TestRequiredSignatures:
     RULES = policy(replace(requirement(), signatures=frozenset({SignatureScheme.SSHSIG})))
 
     def codes(self, *locked: Hash, records: tuple[Approval, ...]) -> list[str]:
-        return [each.code for each in held(*locked, records=records, rules=self.RULES).providers[0].problems]
+        return [problem.code for problem in held(*locked, records=records, rules=self.RULES).providers[0].problems]
 
     def test_every_locked_hash_has_to_stand_in_a_record_under_a_signature_of_the_scheme(self) -> None:
         signed = replace(approval(*OWN), signature=SIGNATURE)

@@ -29,7 +29,7 @@ def test_it_is_a_comment_that_trusts_nobody_and_a_rule_once_its_marks_are_gone()
     block = text[text.index("# signing_key") :].replace("# ", "").replace("#", "")
     (key,) = read_policy(block.encode(), path="p", folder=Path("/srv")).other_keys
     assert (key.fingerprint, key.owner) == (FINGERPRINT, "ada@example.test")
-    assert [each.text for each in key.providers] == [str(APPROVALS.records[0].address)]
+    assert [provider.text for provider in key.providers] == [str(APPROVALS.records[0].address)]
 
 
 def test_a_file_without_records_and_without_a_name_is_proposed_for_every_provider() -> None:

@@ -51,9 +51,9 @@ def mirror(*states: EvidenceState) -> Audit:
     seen: list[tuple[Hash, Observation]] = [
         (zh("linux"), computed(LINUX, source=MIRROR, package_zh=zh("linux"))),
         *(
-            (zh(seed), signed_otherwise(platform, signature=each))
+            (zh(seed), signed_otherwise(platform, signature=signature))
             for seed, platform in (("linux", LINUX), ("darwin", DARWIN))
-            for each in signatures
+            for signature in signatures
         ),
     ]
     packages = [package(LINUX, zh=zh("linux"), promised=[zh("linux")])]
@@ -63,7 +63,7 @@ def mirror(*states: EvidenceState) -> Audit:
 def test_the_signer_of_what_is_added_is_told_before_it_is_written() -> None:
     begun = review([], mirror(), standards=HELD)
     (provider,) = begun.providers
-    keys = [(HashKey.of(provider.address, each), Decision.ADD) for each in (zh("linux"), zh("darwin"))]
+    keys = [(HashKey.of(provider.address, hash_), Decision.ADD) for hash_ in (zh("linux"), zh("darwin"))]
     decided = begun.with_decisions(Decisions().decide(keys))
     told = [each for each in write_warnings(decided) if each.consequence is Consequence.SIGNED_OTHERWISE]
     who = f"{COSIGN_KEY} (cosign-key), whom policy.hcl line 3 names"
@@ -100,7 +100,7 @@ def test_a_signer_without_a_name_and_an_identity_are_proposed_as_far_as_they_go(
         seen_signature(state=EvidenceState.NO_KNOWN_KEY, fingerprint=""),
         seen_signature(state=EvidenceState.NO_KNOWN_KEY, fingerprint="", scheme=SignatureScheme.SIGSTORE),
         seen_signature(state=EvidenceState.BAD),
-        *(replace(seen_signature(state=EvidenceState.IDENTITY_MISMATCH), signer=each) for each in (identity, bare)),
+        *(replace(seen_signature(state=EvidenceState.IDENTITY_MISMATCH), signer=signer) for signer in (identity, bare)),
     )
     whole, with_bare, nameless = proposed_signers([audit(replace(answer(MIRROR), other_signatures=signatures))])
     assert 'signing_identity "release" {' in with_bare
@@ -119,14 +119,14 @@ def test_where_nobody_could_look_is_a_warning_only_where_a_rule_waits_for_a_sign
 
 
 def test_each_state_has_its_own_code_and_weight() -> None:
-    every = [each for each in EvidenceState if each is not EvidenceState.GOOD]
-    signatures = tuple(seen_signature(state=each) for each in every)
+    every = [state for state in EvidenceState if state is not EvidenceState.GOOD]
+    signatures = tuple(seen_signature(state=state) for state in every)
     asked = audit(replace(answer(MIRROR), other_signatures=signatures))
     told = dict(zip(every, signature_problems(asked, ruled=True), strict=True))
-    notes = {each for each in every if told[each].severity is Severity.NOTE}
+    notes = {state for state in every if told[state].severity is Severity.NOTE}
     assert notes == {EvidenceState.NO_KNOWN_KEY, EvidenceState.IDENTITY_MISMATCH}
-    opened = {each for each in every if told[each].severity is Severity.WARNING}
+    opened = {state for state in every if told[state].severity is Severity.WARNING}
     assert opened == {EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN}
-    assert len({each.code for each in told.values()}) == 9
+    assert len({problem.code for problem in told.values()}) == 9
     signed = replace(asked.source_answers[0], other_signatures=(*signatures, seen_signature(rule="policy")))
-    assert {each.severity for each in signature_problems(audit(signed), ruled=True)} == {Severity.NOTE}
+    assert {problem.severity for problem in signature_problems(audit(signed), ruled=True)} == {Severity.NOTE}

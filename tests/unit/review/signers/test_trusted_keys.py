@@ -13,9 +13,11 @@ from lockwarden.core.review.signers.trusted_keys import is_distrusted, is_truste
 
 def signer_of(review: Review, address: object) -> KeyUse:
     """The key that signs what is locked of a provider."""
-    audits = [each.audit for each in review.providers if each.audit is not None]
+    audits = [provider.audit for provider in review.providers if provider.audit is not None]
     return next(
-        use for use in key_uses(audits) if any(each.made_here and each.address == address for each in use.signings)
+        use
+        for use in key_uses(audits)
+        if any(signing.made_here and signing.address == address for signing in use.signings)
     )
 
 
@@ -46,7 +48,7 @@ def test_of_several_policies_each_that_names_keys_for_the_provider_has_to_name_t
     review = held()
     named, other = signer_of(review, GAUGE.address), signer_of(review, KILN.address)
     policy = review.standards.policy
-    swapped = replace(policy, keys=tuple(replace(each, fingerprint=other.key.fingerprint) for each in policy.keys))
+    swapped = replace(policy, keys=tuple(replace(key, fingerprint=other.key.fingerprint) for key in policy.keys))
     fingerprint = named.key.fingerprint
 
     assert key_trust(replace(policy, also=(NO_POLICY,)), GAUGE.address, fingerprint)

@@ -43,7 +43,7 @@ def denied(*, absent: bool = False, listed: bool = True, every: bool = False) ->
     gone = [LINUX, DARWIN] if every else [DARWIN]
     packages = (
         *known.packages,
-        *(package(each, outcome=Outcome.NOT_THERE, detail="404", hint=CREDENTIALS) for each in gone),
+        *(package(platform, outcome=Outcome.NOT_THERE, detail="404", hint=CREDENTIALS) for platform in gone),
     )
     return replace(
         known,

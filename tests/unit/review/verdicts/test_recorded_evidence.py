@@ -98,7 +98,7 @@ def test_evidence_that_somebody_vouches_for_counts_as_if_the_sources_were_asked_
         assert last.tone is Tone.NOTE
         assert last.text.startswith("recorded on 2026-06-01 12:00 UTC, 3 days ago, by alice@example.test")
         assert last.text.endswith("verified again here") is (hash_ == zh("linux_amd64"))
-    told = " ".join(each.text for each in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
+    told = " ".join(reason.text for reason in judged(h1("linux_amd64"), VOUCHED, origin).reasons)
     assert "computed on 2026-06-01 from the linux_amd64 package of direct by whoever made the evidence" in told
     assert "computed here" not in told
     unlocked = as_recorded(audit(origin), VOUCHED)
@@ -179,7 +179,7 @@ def test_nothing_that_is_reported_listed_or_computed_counts_and_no_list_without_
     known = as_recorded(audit(said, mirrored), UNSIGNED)
     origin, mirror = limited(known, policy_with(pinned()), NOW).source_answers
     assert [seen.vouches for _, seen in origin.observations] == [True, False, False, False, False]
-    assert [each.hashes for each in origin.lists] == [frozenset({zh("one")})]
+    assert [hash_list.hashes for hash_list in origin.lists] == [frozenset({zh("one")})]
     assert origin.lists[0].signers == frozenset({FINGERPRINT})
     assert [each.outcome for each in origin.packages] == [Outcome.NO_ANSWER, Outcome.NOT_THERE]
     assert origin.packages[0].hashes == frozenset()
@@ -207,7 +207,7 @@ def test_whoever_leaves_the_origin_out_has_to_be_believed() -> None:
     (_, origin) = limited(as_recorded(audit(taken), UNSIGNED), NO_POLICY, NOW).source_answers
     assert origin.source.id == "direct (not recorded)"
     told = judged(zh("one"), UNSIGNED, said).reasons
-    assert any("the evidence does not have it" in each.text for each in told)
+    assert any("the evidence does not have it" in reason.text for reason in told)
 
 
 def test_a_signature_of_another_scheme_counts_beside_the_origins_signed_list() -> None:

@@ -38,13 +38,13 @@ def hexadecimal(hash_: Hash) -> str:
 
 def about(*digests: str, name: str = "terraform-provider-widget_1.2.3_linux_amd64.zip") -> Json:
     """Provenance of files with these digests, by the identity that the policy names."""
-    subject = [{"name": name, "digest": {"sha256": each}} for each in digests]
+    subject = [{"name": name, "digest": {"sha256": digest}} for digest in digests]
     return WORLD.bundle(statement(subject=subject, predicateType=PROVENANCE))
 
 
 def taken(*bundles: Json, asked: SourceAnswer) -> SourceAnswer:
     """The answer with the bundles, under a policy that names the identity and a key."""
-    files = tuple(each for value in bundles for each in bundles_in(text(value), "given.json"))
+    files = tuple(given_bundle for value in bundles for given_bundle in bundles_in(text(value), "given.json"))
     identity = TrustedIdentity(
         rule=Rule("policy.hcl", 1),
         name="release",
@@ -112,7 +112,10 @@ def test_a_key_signs_by_a_file_as_well_and_a_broken_bundle_covers_nothing() -> N
     broken = bundle(P256, statement(digest))
     broken["verificationMaterial"] = {}
     judged = taken(broken, asked=ARCHIVES)
-    assert ([each.state for each in judged.other_signatures], counted(judged)) == ([EvidenceState.MALFORMED], set())
+    assert ([signature.state for signature in judged.other_signatures], counted(judged)) == (
+        [EvidenceState.MALFORMED],
+        set(),
+    )
 
 
 def test_without_files_nothing_changes() -> None:

@@ -180,7 +180,7 @@ def test_one_payload_by_two_signers_is_two_signatures() -> None:
     """S7."""
     both = [layer(payload(), key) for key in (P256, STRANGER)]
     assert both[0].material != both[1].material
-    assert [judged(each, P256).state for each in both] == [GOOD, UNKNOWN]
+    assert [judged(signature, P256).state for signature in both] == [GOOD, UNKNOWN]
 
 
 def test_only_under_the_key_that_it_names_a_signature_is_bad() -> None:

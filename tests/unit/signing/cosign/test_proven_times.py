@@ -102,7 +102,7 @@ def test_a_token_of_an_authority_of_the_root_proves_the_time_and_nothing_else_do
         (entry,) = made["verificationMaterial"]["tlogEntries"]
         left_out = set() if promised else {"inclusionPromise", "integratedTime"}
         made["verificationMaterial"]["tlogEntries"] = [{k: v for k, v in entry.items() if k not in left_out}]
-        stamps = [{"signedTimestamp": each} for each in tokens]
+        stamps = [{"signedTimestamp": token} for token in tokens]
         made["verificationMaterial"]["timestampVerificationData"] = {"rfc3161Timestamps": stamps}
         return by_identity._verified(text(made), text(root), DIGEST)
 

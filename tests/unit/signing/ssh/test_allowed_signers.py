@@ -103,8 +103,8 @@ def test_without_a_zone_this_machines_is_meant() -> None:
 )
 def test_a_line_that_is_not_understood_lets_nothing_count_and_is_told(line: str, why: str) -> None:
     found = read(f"b {OURS} {OTHER.public}\n{line}\n")
-    assert [each.line for each in found.signers] == [1]
-    ((number, told),) = [(each.line, each.why) for each in found.void]
+    assert [signer.line for signer in found.signers] == [1]
+    ((number, told),) = [(void_line.line, void_line.why) for void_line in found.void]
     assert number == 2
     assert any(part in told for part in why.split("|")), told
 

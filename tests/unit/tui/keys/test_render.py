@@ -249,7 +249,7 @@ def test_of_a_release_that_a_registry_did_not_answer_for_no_key_is_known() -> No
 
 @pytest.mark.parametrize("width", [16, 24, 40, 63, 64, 120])
 def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
-    audits = [each.audit for each in held().providers if each.audit is not None]
+    audits = [provider.audit for provider in held().providers if provider.audit is not None]
     uses = key_uses(audits)
     for use in uses:
         for content in (key_row(use, POLICY, width), key_detail(use, uses, POLICY, width)):

@@ -34,14 +34,14 @@ ODD = Diagnostic(severity=Severity.WARNING, summary="odd", message="something is
 
 
 def row(provider: ProviderReview, hash_: Hash) -> HashRow:
-    return next(each for each in provider.rows if each.hash == hash_)
+    return next(hash_row for hash_row in provider.rows if hash_row.hash == hash_)
 
 
 def test_the_loudest_about_the_file_is_told_first_and_what_is_gone_last() -> None:
     review = held(keeper(problems=(RENAMED, CHANGED)))
     odd = replace(review, lock_file=replace(review.lock_file, warnings=(replace(ODD, severity=Severity.NOTE), ODD)))
 
-    assert [each.text for each in about_the_file(odd)] == [
+    assert [remark.text for remark in about_the_file(odd)] == [
         "the policy changes",
         "line 3: something is odd",
         "it was old",
@@ -49,7 +49,11 @@ def test_the_loudest_about_the_file_is_told_first_and_what_is_gone_last() -> Non
         "acme/lantern 5.1.0 is not locked any more",
         "held against: no policy; no approvals",
     ]
-    assert [each.text for each in above_all(odd)] == ["the policy changes", "line 3: something is odd", "it was old"]
+    assert [remark.text for remark in above_all(odd)] == [
+        "the policy changes",
+        "line 3: something is odd",
+        "it was old",
+    ]
     assert above_all(odd)[0].hint == "review it first"
 
 
@@ -104,6 +108,6 @@ def test_held_against_other_standards_every_platform_still_counts_where_all_were
         again = held_against(now, REVIEW.standards)
         assert again.review is not None
         gauge = again.review.provider(GAUGE.address)
-        new = {each.hash for each in gauge.rows if each.verdict == "new"}
+        new = {hash_row.hash for hash_row in gauge.rows if hash_row.verdict == "new"}
         assert (GAUGE.h1("darwin_arm64") in new) is platforms.every
     assert held_against(Session(sources=SOURCES, platforms=AUTO), STANDARDS).review is None

@@ -20,7 +20,7 @@ POLICY_CHANGED = Problem(
 
 
 def texts(form: Form) -> list[str]:
-    return [each.text for each in form]
+    return [count.text for count in form]
 
 
 def test_changes_and_alarms_are_counted_by_provider_before_the_verdicts() -> None:
@@ -72,9 +72,9 @@ def test_what_no_provider_is_to_blame_for_is_counted_too() -> None:
 def test_each_count_of_providers_filters_by_what_it_counts() -> None:
     review = held()
     shown = {
-        each.word: {p.address for p in review.providers if matches_provider(parse_filter(each.filter), p)}
-        for each in counts_of(review)
-        if each.filter.startswith("problem:")
+        count.word: {p.address for p in review.providers if matches_provider(parse_filter(count.filter), p)}
+        for count in counts_of(review)
+        if count.filter.startswith("problem:")
     }
 
     assert shown == {

@@ -53,8 +53,8 @@ def test_cells_with_one_reason_are_told_together_with_one_remedy() -> None:
 
 
 def test_the_overview_counts_providers_by_their_worst() -> None:
-    matrices = [matrix_of(REVIEW, each, each.entry) for each in REVIEW.providers]
-    waiting = [matrix_of(review_of(begun()), each, each.entry) for each in review_of(begun()).providers]
+    matrices = [matrix_of(REVIEW, provider, provider.entry) for provider in REVIEW.providers]
+    waiting = [matrix_of(review_of(begun()), provider, provider.entry) for provider in review_of(begun()).providers]
 
     assert lines(*overview(matrices, 200)).plain.startswith("6 providers: ✗ ")
     assert lines(*overview(waiting, 200)).plain == "6 providers: … 6 not audited yet"
@@ -62,8 +62,8 @@ def test_the_overview_counts_providers_by_their_worst() -> None:
 
 @pytest.mark.parametrize("width", [16, 34, 60, 80, 140])
 def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
-    for each in REVIEW.providers:
-        matrix = matrix_of(REVIEW, each, each.entry)
+    for provider in REVIEW.providers:
+        matrix = matrix_of(REVIEW, provider, provider.entry)
         assert matrix is not None
         content: list[Content] = [*render_matrix(matrix, width), *overview([matrix, None], width)]
         assert max(line.cell_length for line in content) <= width

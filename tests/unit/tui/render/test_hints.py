@@ -41,7 +41,9 @@ ROOT: Final = Path(__file__).parents[4]
 OPTIONS: Final = "|".join(
     sorted(
         option
-        for option in {opt for command in lockwarden.commands.values() for each in command.params for opt in each.opts}
+        for option in {
+            opt for command in lockwarden.commands.values() for param in command.params for opt in param.opts
+        }
         if option.startswith("--")
     )
 )

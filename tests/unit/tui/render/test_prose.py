@@ -17,8 +17,8 @@ def test_sentences_wrap_as_textual_wraps_them(text: str, width: int, style: str)
     wrapped = [body] if body.cell_length <= width and "\t" not in text else body.wrap(width)
     expected = [part for line in wrapped for part in _fitting(line.rstrip(), width)]
     found = list(hanging(Content(""), body, width))
-    assert [each.plain for each in found] == [each.plain for each in expected]
-    assert all(one.is_same(other) for one, other in zip(found, expected, strict=True))
+    assert [content.plain for content in found] == [content.plain for content in expected]
+    assert all(content.is_same(other) for content, other in zip(found, expected, strict=True))
 
 
 def _fitting(line: Content, width: int) -> list[Content]:

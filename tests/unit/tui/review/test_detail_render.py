@@ -53,7 +53,7 @@ def reviewed(made_audit: Audit) -> ProviderReview:
 
 
 def row(provider: ProviderReview, text: str) -> HashRow:
-    return next(each for each in provider.rows if each.hash.text == text)
+    return next(hash_row for hash_row in provider.rows if hash_row.hash.text == text)
 
 
 def edge() -> ProviderReview:
@@ -67,8 +67,8 @@ def test_no_line_is_longer_than_the_width_it_is_told_for(width: int) -> None:
     for provider in review_of(audited()).providers:
         told: list[Content] = [why_provider(provider, WAITING, (Remark.of(REMARK),), width)]
         told.append(provider_detail(provider, WAITING, (Remark.of(REMARK),), width))
-        for each in provider.rows:
-            told += [why_hash(provider, each, width), hash_detail(provider, each, Decision.KEEP, width)]
+        for hash_row in provider.rows:
+            told += [why_hash(provider, hash_row, width), hash_detail(provider, hash_row, Decision.KEEP, width)]
         for content in told:
             assert max(line.cell_length for line in content.split("\n")) <= width
 
@@ -225,7 +225,7 @@ def test_an_answer_has_a_glyph_and_a_word(answer: SourceAnswer, glyph: str, word
 
 def test_a_provider_looks_like_the_worst_of_it() -> None:
     review, waiting = review_of(audited()), review_of(begun())
-    told = {each.address.type: found.describe_findings(each) for each in review.providers}
+    told = {provider.address.type: found.describe_findings(provider) for provider in review.providers}
 
     assert found.of_provider(review.provider(EDGE.address)).glyph == "✗"
     assert found.of_provider(waiting.provider(EDGE.address)).glyph == "…"
@@ -234,7 +234,10 @@ def test_a_provider_looks_like_the_worst_of_it() -> None:
     assert told["edge"] == "1 disowned, other bytes, 2 new"
     assert told["cloud"] == "1 unchecked, mirror.example.test: no answer"
     assert told["time"] == "7 confirmed"
-    assert found.of_provider(next(each for each in review.providers if each.address.type == "cloud")).glyph == "?"
+    assert (
+        found.of_provider(next(provider for provider in review.providers if provider.address.type == "cloud")).glyph
+        == "?"
+    )
 
 
 def test_an_entry_without_a_hash_says_so() -> None:
@@ -268,7 +271,9 @@ def test_a_decision_stands_out_when_a_person_made_it_or_has_to(
 def of(*addresses: object) -> Review:
     """A review of some of the providers, audited."""
     lock_file = WORLD.lock_file()
-    chosen = replace(lock_file, providers=tuple(each for each in lock_file.providers if each.address in addresses))
+    chosen = replace(
+        lock_file, providers=tuple(provider for provider in lock_file.providers if provider.address in addresses)
+    )
     review = review_of(session.opened(EMPTY, chosen, SETTINGS))
     for each in WORLD.audits:
         review = review.with_audit(each)

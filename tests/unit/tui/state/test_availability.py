@@ -159,7 +159,7 @@ def test_of_each_hash_that_cannot_be_recorded_it_is_told_why() -> None:
 def test_of_a_range_without_anything_to_record_it_is_told_what_a_record_accepts() -> None:
     now = audited()
     there = state.with_provider(at(now), review_of(now), RELAY.address)
-    confirmed = [HashKey.of(RELAY.address, each) for each in (RELAY.zh("linux_amd64"), RELAY.zh("darwin_arm64"))]
+    confirmed = [HashKey.of(RELAY.address, hash_) for hash_ in (RELAY.zh("linux_amd64"), RELAY.zh("darwin_arm64"))]
     ranged = state.with_mark(state.with_hash(there, review_of(now), confirmed[0]))
 
     assert "none of these hashes can be recorded" in why_not(

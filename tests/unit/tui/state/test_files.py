@@ -77,7 +77,7 @@ def of_repository() -> Files:
 
 def audited(now: Files | None = None, settings: ClientSettings = SETTINGS) -> Files:
     """The audit of all files has ended."""
-    events = [ProviderAudited(audit=each) for each in AUDITS]
+    events = [ProviderAudited(audit=audit) for audit in AUDITS]
     return files.ended(files.after_events(files.restarted(now or of_repository()), settings, events), Phase.FINISHED)
 
 
@@ -123,7 +123,7 @@ def test_a_file_that_cannot_be_read_stops_no_other() -> None:
     assert now.sessions[BROKEN].placeholder is not None
     assert now.sessions[BROKEN].review is None
     assert {str(entry.address) for entry in review_of(now, PROD).lock_file.providers} == {
-        str(each.address) for each in (NULL, EDGE, TIME)
+        str(release.address) for release in (NULL, EDGE, TIME)
     }
 
 
@@ -138,7 +138,7 @@ def test_files_of_one_client_are_audited_together_and_empty_ones_not_at_all() ->
             TEST: found(of(), TEST),
         },
     )
-    groups = {each.settings: [Path(lock_file.path) for lock_file, _ in each.files] for each in now.groups}
+    groups = {group.settings: [Path(lock_file.path) for lock_file, _ in group.files] for group in now.groups}
 
     assert groups == {SETTINGS: [PROD, OLD], OTHERS: [STAGE]}
 
@@ -150,16 +150,18 @@ def test_each_result_reaches_every_file_that_holds_its_release_and_no_other() ->
         assert review_of(now, path).provider(EDGE.address).counts[Verdict.DISOWNED] == 1
     assert review_of(now, OLD).provider(TIME.address).audit == AUDITS[3]
     assert review_of(now, PROD).provider(TIME.address).audit == AUDITS[2]
-    assert not any(each.waiting for path in (PROD, STAGE, TEST, OLD, LONE) for each in review_of(now, path).providers)
+    assert not any(
+        provider.waiting for path in (PROD, STAGE, TEST, OLD, LONE) for provider in review_of(now, path).providers
+    )
 
 
 def test_entries_that_lock_the_same_have_one_judgement_and_their_own_lines() -> None:
     now = two(of(EDGE_ENTRY), of(NULL_ENTRY, EDGE_ENTRY))
-    one, other = (review_of(now, path).provider(EDGE.address) for path in (PROD, STAGE))
+    provider, other = (review_of(now, path).provider(EDGE.address) for path in (PROD, STAGE))
 
-    assert one.counts == other.counts
-    assert [row.verdict for row in one.rows] == [row.verdict for row in other.rows]
-    assert [row.line for row in one.rows] != [row.line for row in other.rows]
+    assert provider.counts == other.counts
+    assert [row.verdict for row in provider.rows] == [row.verdict for row in other.rows]
+    assert [row.line for row in provider.rows] != [row.line for row in other.rows]
     assert other.entry == review_of(now, STAGE).lock_file.provider(EDGE.address)
 
 
@@ -229,7 +231,7 @@ def test_audits_of_earlier_versions_reach_the_files_that_have_a_base() -> None:
 def test_drift_is_known_by_file_and_gone_where_nothing_differs() -> None:
     now = of_repository()
 
-    assert [each.address for each in now.drifts_of(now.sessions[PROD])] == [TIME.address]
+    assert [drift.address for drift in now.drifts_of(now.sessions[PROD])] == [TIME.address]
     assert {str(form.version) for form in now.drifts_of(now.sessions[OLD])[0].forms} == {"0.12.1", "0.11.0"}
     assert now.drifts_of(now.sessions[TEST]) == ()
     assert now.drifts_of(now.sessions[BROKEN]) == ()
@@ -328,7 +330,7 @@ def test_after_writing_one_file_the_others_keep_their_decisions() -> None:
     assert after.unwritten == (PROD, STAGE)
     assert not review_of(after, TEST).provider(EDGE.address).waiting
     drifting = compared(after)
-    assert EDGE.address in {each.address for each in drifting.drifts_of(drifting.sessions[TEST])}
+    assert EDGE.address in {drift.address for drift in drifting.drifts_of(drifting.sessions[TEST])}
 
 
 def test_a_file_that_cannot_be_read_after_writing_has_a_face() -> None:
@@ -370,7 +372,7 @@ def alarmed(now: Files) -> set[Path]:
         path
         for path, session in now.sessions.items()
         if session.review is not None
-        if any(each.code == code for provider in session.review.providers for each in provider.problems)
+        if any(problem.code == code for provider in session.review.providers for problem in provider.problems)
     }
 
 

@@ -116,7 +116,7 @@ def test_a_provider_is_listed_for_its_rows_or_for_its_name() -> None:
 
 def test_changes_and_problems_narrow_by_what_the_change_did_and_by_what_objects_or_warns() -> None:
     changed = held()
-    gauge, kiln, signal = (changed.provider(each.address) for each in (GAUGE, KILN, SIGNAL))
+    gauge, kiln, signal = (changed.provider(release.address) for release in (GAUGE, KILN, SIGNAL))
 
     assert shown("change:in", gauge) == [NOBODYS.text]
     assert shown("change:out", gauge) == [GAUGE.h1("linux_amd64").text]
@@ -172,7 +172,7 @@ def test_a_word_with_an_exclamation_mark_hides_what_it_would_show() -> None:
 
 
 def test_what_is_hidden_by_a_word_is_not_listed_as_a_provider() -> None:
-    edge, relay = (review().provider(each.address) for each in (EDGE, RELAY))
+    edge, relay = (review().provider(release.address) for release in (EDGE, RELAY))
 
     chosen = parse_filter(f"!{EDGE.address.type}")
     assert (matches_provider(chosen, edge), matches_provider(chosen, relay)) == (False, True)

@@ -26,7 +26,7 @@ PLANNED = AuditPlanned(releases=((EDGE.address, EDGE.version), (RELAY.address, R
 BEGUN = Progress(phase=Phase.RUNNING, states={EDGE.address: WAITING, RELAY.address: WAITING}, total=2)
 LOOKUP = LookupStarted(address=EDGE.address, version=EDGE.version, source="direct")
 RETRY = RetryScheduled(url="https://x/", stage=Stage.SUMS, attempt=1, delay=1.0, reason="503")
-AUDITED = ProviderAudited(audit=next(each for each in every_verdict().audits if each.address == EDGE.address))
+AUDITED = ProviderAudited(audit=next(audit for audit in every_verdict().audits if audit.address == EDGE.address))
 
 
 def of_provider(event: ReleaseEvent) -> ProviderAddress:

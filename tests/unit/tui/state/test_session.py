@@ -33,13 +33,13 @@ def test_events_fill_the_review_and_the_progress() -> None:
 
     assert now.progress.phase is Phase.FINISHED
     assert review_of(now).counts[Verdict.DISOWNED] == 1
-    assert not any(each.waiting for each in review_of(now).providers)
+    assert not any(provider.waiting for provider in review_of(now).providers)
 
 
 def test_starting_anew_forgets_what_was_found_and_keeps_what_was_decided() -> None:
     now = session.restarted(decided(audited(), (SUSPECT, Decision.DROP)))
 
-    assert all(each.waiting for each in review_of(now).providers)
+    assert all(provider.waiting for provider in review_of(now).providers)
     assert review_of(now).decisions.of(SUSPECT) is Decision.DROP
     assert now.progress.running
     assert session.restarted(Session(sources=SOURCES, platforms=AUTO)).review is None

@@ -101,7 +101,7 @@ def test_a_filter_narrows_providers_and_rows() -> None:
     review = audited()
     here = state.with_filter(begun(review), review, parse_filter("verdict:unexplained"))
 
-    assert [each.address for each in state.visible_providers(here, review)] == [RELAY.address]
+    assert [provider.address for provider in state.visible_providers(here, review)] == [RELAY.address]
     assert here.hash == HashKey.of(RELAY.address, MADE_UP)
     rows = state.visible_rows(here, review.provider(RELAY.address))
     assert [row.hash for row in rows] == [MADE_UP]

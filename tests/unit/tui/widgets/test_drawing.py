@@ -49,8 +49,8 @@ def _look(strips: list[Strip]) -> list[list[tuple[str, object, object]]]:
 class _Shown(App[None]):
     def __init__(self) -> None:
         super().__init__()
-        for each in THEMES:
-            self.register_theme(each)
+        for theme in THEMES:
+            self.register_theme(theme)
 
     def compose(self) -> ComposeResult:
         yield Widget(id="drawn")
@@ -72,6 +72,6 @@ def test_a_line_looks_as_textual_would_have_drawn_it(theme: str) -> None:
                             told = drawing.strips(content, style, _WIDTH, 3)
                             meant = Visual.to_strips(widget, content, _WIDTH, 3, style, pad=True)
                             assert _look(told) == _look(meant)
-                            assert [each.cell_length for each in told] == [each.cell_length for each in meant]
+                            assert [strip.cell_length for strip in told] == [strip.cell_length for strip in meant]
 
     asyncio.run(scenario())
