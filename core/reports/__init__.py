@@ -1,1 +1,1 @@
-"""Reports of a review, each a function from a review to text."""
+"""Render audit results as text, Markdown, HTML, JSON, SARIF or JUnit."""

@@ -1,4 +1,4 @@
-"""The review as a file to hand on, with its decisions: which form, the ending of the file's name says."""
+"""Export a review, including unsaved decisions."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ ENDINGS: Final = (".md", ".json", ".html")
 
 
 def exported(result: RunResult, path: PurePath) -> bytes:
-    """The review in the form of the file's ending. Raises InputError for another ending."""
+    """Render the review in the format that the file extension selects. Raises InputError if it is unsupported."""
     match path.suffix.lower():
         case ".md" | ".markdown":
             from lockwarden.core.reports.markdown.report import markdown_report

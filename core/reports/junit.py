@@ -1,8 +1,7 @@
-"""The report as JUnit XML, in the form that Ant began and Jenkins and others read: a suite for each lock file.
+"""Render JUnit XML (the Ant dialect), with a suite per lock file and a test case per provider.
 
-A test case stands for a provider. It fails where something speaks against committing, and is skipped where something
-was not checked and nothing is worse; many readers look at the first failure of a case only, so there is one, which
-begins with the loudest and tells all of them.
+A case fails on errors and is skipped if verification was only incomplete. Many consumers read only the first failure of
+a case, so one failure lists all errors, most severe first.
 """
 
 from __future__ import annotations
@@ -41,12 +40,12 @@ _ByProvider = dict[ProviderAddress, list[Finding]]
 MODULES_CASE: Final = "the configuration and the module lock"
 FILE_CASE: Final = "the lock file itself"
 CHECKED_CASE: Final = "the file itself"
-"""Of what is no lock file."""
+"""The case name for other inputs, such as registry metadata."""
 _MAX_MESSAGE: Final = 2_000
 _MAX_LINE: Final = 8_000
 _MAX_LINES: Final = 2_000
 _MAX_SIZE: Final = 6_000_000
-"""Characters of all texts together, each of which may need six bytes."""
+"""The total number of characters. Each may take six bytes once escaped."""
 _FEWEST: Final = 500
 
 
@@ -54,36 +53,31 @@ class _Case(Struct, frozen=True, kw_only=True):
     name: str
     findings: Sequence[Finding]
     broken: bool = False
-    """The lock file cannot be read: an error of the test rather than a failure."""
+    """An unreadable lock file is a JUnit error rather than a failure."""
 
     @property
     def loud(self) -> Sequence[Finding]:
-        """What makes it fail, the loudest first."""
         return [finding for finding in self.findings if finding.severity is Severity.ERROR]
 
     @property
     def open(self) -> Sequence[Finding]:
-        """What was not checked."""
         return [finding for finding in self.findings if finding.is_open]
 
 
 def junit_report(result: RunResult) -> str:
-    """The whole report as XML, with a line feed at the end.
-
-    It is ASCII: other letters are character references, as is a character of what a job's log takes for a command.
-    """
+    """Render the report as ASCII XML. Other characters and CI log commands become character references."""
     root = ET.Element("testsuites", {"name": "lockwarden"})
-    providers = sum(1 + len(each.review.providers) for each in result.files if each.review is not None)
-    room = max(_FEWEST, _MAX_SIZE // max(1, providers))
-    told = findings_once(findings_of_run(result), result.files)
+    case_count = sum(1 + len(file.review.providers) for file in result.files if file.review is not None)
+    max_length = max(_FEWEST, _MAX_SIZE // max(1, case_count))
+    grouped = findings_once(findings_of_run(result), result.files)
     for file in result.files:
-        _suite(root, file, told, result.configuration, room)
+        _suite(root, file, grouped, result.configuration, max_length)
     if result.modules is not None:
         _module_suites(root, result.modules)
     if result.left_out:
         properties = ET.SubElement(root, "properties")
-        for each in result.left_out:
-            ET.SubElement(properties, "property", {"name": "left out", "value": reveal(each.message)})
+        for skipped in result.left_out:
+            ET.SubElement(properties, "property", {"name": "left out", "value": reveal(skipped.message)})
     _count(root, root.iter("testcase"))
     ET.indent(root)
     text = ET.tostring(root, encoding="us-ascii", xml_declaration=True).decode("ascii")
@@ -108,35 +102,35 @@ def _suite(root: ET.Element, file: FileResult, told: FindingsOnce, used: UsedCon
     if file.review is None and file.checked:
         ET.SubElement(suite, "system-out").text = reveal(headline(file))
     if file.review is not None:
-        held = f"held against: {standards_line(file.review.standards)}"
-        ET.SubElement(suite, "system-out").text = f"{reveal(headline(file))}\n{reveal(held)}"
+        policy = f"held against: {standards_line(file.review.standards)}"
+        ET.SubElement(suite, "system-out").text = f"{reveal(headline(file))}\n{reveal(policy)}"
 
 
 def _module_suites(root: ET.Element, review: ModuleReview) -> None:
-    """A suite for the modules of each configuration, with a case for each call, and one for each module lock."""
+    """Add a suite per module lock file and per configuration, with a case per module call."""
     locks = [(lock.path, headed(findings_of_lock(lock))) for lock in review.locks]
     suites = [(f"module lock {path}", path, cases, "") for path, cases in locks if cases]
     for listing in review.listings:
-        quiet: dict[str, list[Finding]] = {call_name(call): [] for call in listing.calls}
-        cases = quiet | headed(findings_of_listing(listing))
+        passing: dict[str, list[Finding]] = {call_name(call): [] for call in listing.calls}
+        cases = passing | headed(findings_of_listing(listing))
         suites.append((f"modules of {listing.path}", listing.path, cases, listing_headline(listing)))
-    room = max(_FEWEST, _MAX_SIZE // max(1, sum(len(cases) for _, _, cases, _ in suites)))
-    for name, classname, cases, said in suites:
+    max_length = max(_FEWEST, _MAX_SIZE // max(1, sum(len(cases) for _, _, cases, _ in suites)))
+    for name, classname, cases, summary in suites:
         suite = ET.SubElement(root, "testsuite", {"name": reveal(name)})
         for case, findings in cases.items():
             attributes = {"classname": reveal(classname), "name": reveal(f"module {case}" if case else MODULES_CASE)}
-            _write(ET.SubElement(suite, "testcase", attributes), _Case(name=case, findings=findings), room)
+            _write(ET.SubElement(suite, "testcase", attributes), _Case(name=case, findings=findings), max_length)
         _count(suite, suite.iter("testcase"))
-        held = [f"held against: module lock {lock_line(lock)}" for lock in review.locks]
-        ET.SubElement(suite, "system-out").text = "\n".join(map(reveal, [*([said] if said else []), *held]))
+        lock_lines = [f"held against: module lock {lock_line(lock)}" for lock in review.locks]
+        ET.SubElement(suite, "system-out").text = "\n".join(map(reveal, [*([summary] if summary else []), *lock_lines]))
 
 
 def headed(told: Iterable[LocatedModuleFinding]) -> dict[str, list[Finding]]:
-    """The findings of each call by its name, the loudest first; those of no call below an empty name."""
-    found: dict[str, list[Finding]] = {}
-    for each in told:
-        found.setdefault(each.name, []).append(each.finding)
-    return found
+    """Group findings by module call name. Findings without a call use the empty name."""
+    groups: dict[str, list[Finding]] = {}
+    for located in told:
+        groups.setdefault(located.name, []).append(located.finding)
+    return groups
 
 
 def _count(element: ET.Element, found: Iterable[ET.Element]) -> None:
@@ -144,56 +138,55 @@ def _count(element: ET.Element, found: Iterable[ET.Element]) -> None:
     element.set("tests", str(len(cases)))
     for attribute, tag in (("failures", "failure"), ("errors", "error"), ("skipped", "skipped")):
         element.set(attribute, str(sum(case.find(tag) is not None for case in cases)))
-    # Nothing is timed; readers that want the attribute get one.
+    # Nothing is timed, but some consumers require the attribute.
     element.set("time", "0")
 
 
 def _cases(file: FileResult, told: FindingsOnce) -> Iterator[_Case]:
-    """The providers with the loudest first, then the lock file itself where there is something to tell of it."""
-    own, by_provider = _grouped(file, told)
+    """Yield a case per provider, most severe first, then one for any file-level findings."""
+    file_findings, by_provider = _grouped(file, told)
     if file.review is None:
-        yield _Case(name=CHECKED_CASE if file.checked else FILE_CASE, findings=own, broken=not file.checked)
+        yield _Case(name=CHECKED_CASE if file.checked else FILE_CASE, findings=file_findings, broken=not file.checked)
         return
     versions = {provider.address: provider.entry.version for provider in file.review.providers}
-    quiet: _ByProvider = {address: [] for address in versions if address not in by_provider}
-    for address, findings in (by_provider | quiet).items():
+    passing: _ByProvider = {address: [] for address in versions if address not in by_provider}
+    for address, findings in (by_provider | passing).items():
         yield _Case(name=f"{address} {versions[address]}", findings=findings)
-    if own or not file.review.providers:
-        yield _Case(name=FILE_CASE, findings=own)
+    if file_findings or not file.review.providers:
+        yield _Case(name=FILE_CASE, findings=file_findings)
 
 
 def _grouped(file: FileResult, told: FindingsOnce) -> tuple[list[Finding], _ByProvider]:
-    """What is told of the file itself, and of each provider that there is something to tell of, the loudest first."""
-    own: list[Finding] = []
+    """Return the file-level findings and the findings of each provider."""
+    file_findings: list[Finding] = []
     by_provider: _ByProvider = {}
-    for each in (one for one in told.told if one.file.path == file.path):
-        group = own if each.provider is None else by_provider.setdefault(each.provider.address, [])
-        group.append(each.finding)
+    for located in (candidate for candidate in told.told if candidate.file.path == file.path):
+        group = file_findings if located.provider is None else by_provider.setdefault(located.provider.address, [])
+        group.append(located.finding)
     for provider in () if file.review is None else file.review.providers:
         for problem in told.waiting.get((file.path, str(provider.address)), ()):
             by_provider.setdefault(provider.address, []).append(_pointer(problem))
-    return own, by_provider
+    return file_findings, by_provider
 
 
 def _pointer(problem: Problem) -> Finding:
-    """That a provider waits for a failure that is told of a lock file itself."""
+    """Build a finding that points to a shared failure reported in another case."""
     source = f" of {problem.source}" if problem.source else ""
     message = f"it waits for the answer{source}: see “{FILE_CASE}” of the first file that met the failure"
     return Finding(code=ProblemCode.INCOMPLETE, severity=Severity.WARNING, message=message)
 
 
 def _write(element: ET.Element, case: _Case, room: int) -> None:
-    """`room` is how many characters each of its texts may have."""
     element.set("time", "0")
-    loud, open_ = case.loud, case.open
+    errors, unchecked = case.loud, case.open
     if case.broken:
         _outcome(element, "error", case.findings, room, otherwise=Answer.UNREADABLE)
-    elif loud:
-        _outcome(element, "failure", loud, room)
-    elif open_:
-        _outcome(element, "skipped", open_, room, typed=False)
-    quiet = (finding for finding in case.findings if finding.severity is not Severity.ERROR and not finding.is_open)
-    rest = [] if case.broken else [*quiet, *(open_ if loud else ())]
+    elif errors:
+        _outcome(element, "failure", errors, room)
+    elif unchecked:
+        _outcome(element, "skipped", unchecked, room, typed=False)
+    notices = (finding for finding in case.findings if finding.severity is not Severity.ERROR and not finding.is_open)
+    rest = [] if case.broken else [*notices, *(unchecked if errors else ())]
     if rest:
         ET.SubElement(element, "system-out").text = _text(rest, room)
 
@@ -223,6 +216,6 @@ def _text(findings: Iterable[Finding], room: int) -> str:
 
 
 def _told(finding: Finding) -> Iterator[str]:
-    place = "" if finding.line is None else f" (line {finding.line})"
-    yield f"{finding.severity}: {finding.name}: {finding.message}{place}"
+    location = "" if finding.line is None else f" (line {finding.line})"
+    yield f"{finding.severity}: {finding.name}: {finding.message}{location}"
     yield from (f"  {line}" for line in finding.lines)

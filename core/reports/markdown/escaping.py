@@ -1,7 +1,7 @@
-"""Text from outside as Markdown that shows it and does nothing else.
+"""Escape untrusted text for Markdown.
 
-What is allowed through as prose are words made of letters, plain numbers and the punctuation of sentences. All else
-becomes a code span, in which nothing has a meaning: no markup, link, image, HTML, mention, reference or formula.
+Only words, plain numbers and sentence punctuation stay prose. Everything else goes into a code span, where it cannot
+become markup, a link, an image, HTML, a mention, a reference or a formula.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from lockwarden.core.values.printable import inert, reveal
 
 _PARTS: Final = re.compile(r"(?P<before>[(“]*)(?P<core>.*?)(?P<after>[)”.,;:?]*)", re.DOTALL)
 _MAYBE_A_COMMIT: Final = re.compile(r"[0-9a-f]{7,}", re.IGNORECASE)
-"""GitHub makes a link of the ID of a commit."""
+"""GitHub turns commit IDs into links."""
 _SIGNS: Final = frozenset("✗✓▲→·…")
 _OPEN: Final = "?"
 _MAX_PROSE: Final = 1_000
@@ -38,17 +38,16 @@ def prose(text: str) -> str:
 
 
 def code(text: str) -> str:
-    """The whole text as one code span."""
     return _span(shortened(reveal(text), _MAX_CODE)) if text else "-"
 
 
 def table_row(values: Iterable[str]) -> str:
-    """A row of a table, of values that are Markdown already and hold no pipe."""
+    """Join cells that are already escaped and contain no pipe."""
     return f"| {' | '.join(values)} |"
 
 
 class _Piece(Struct, frozen=True, kw_only=True):
-    """A word, or a code span, with the punctuation around it."""
+    """A word or code span with its surrounding punctuation."""
 
     before: str = ""
     core: str
@@ -56,7 +55,6 @@ class _Piece(Struct, frozen=True, kw_only=True):
     is_code: bool
 
     def joins(self, following: _Piece) -> bool:
-        """Whether the two are one span."""
         return self.is_code and following.is_code and not self.after and not following.before
 
     def __str__(self) -> str:
@@ -76,13 +74,13 @@ def _piece(token: str) -> _Piece:
 
 
 def _is_plain(core: str) -> bool:
-    """Whether a token without its punctuation is a word, a number or a sign."""
+    """Return whether the token is a word, a number or a status symbol."""
     if core in _SIGNS or (core.isascii() and core.isdigit()):
         return True
     return not _MAYBE_A_COMMIT.fullmatch(core) and all(part.isalpha() for part in re.split("[-']", core))
 
 
 def _span(text: str) -> str:
-    # Spelled out, neither can end the span or the cell of a table, whatever a reader makes of escapes there.
+    # Parsers disagree on backslash escapes here, so replace the characters that could end a span or table cell.
     safe = text.replace("`", "<U+0060>").replace("|", "<U+007C>")
     return f"`{inert(safe)}`"

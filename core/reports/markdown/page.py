@@ -1,4 +1,4 @@
-"""A page of Markdown with a limit: what matters most gets room first, and what does not fit is counted by its name."""
+"""Fit Markdown sections into a size limit by priority, and count what is omitted."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ from enum import IntEnum
 from typing import Final
 
 _RESERVE: Final = 400
-"""Bytes for the line that tells of a section how many do not fit; and for the last line, which tells all of it."""
+"""Bytes reserved for each truncation notice."""
 _REST: Final = "others"
 
 
 class Rank(IntEnum):
-    """What gets room first."""
+    """Section priority. Lower values get space first."""
 
     ANSWER = 0
     LOUD = 1
-    """What changed, and what speaks against committing."""
+    """Changes and errors."""
     OPEN = 2
-    """What to look at, and what is open."""
+    """Warnings and incomplete checks."""
     QUIET = 3
     UNCHANGED = 4
 
@@ -38,7 +38,7 @@ class _Section:
 
 @dataclass(slots=True, kw_only=True)
 class MarkdownPage:
-    """Lines within a limit of bytes of UTF-8."""
+    """A document of at most `limit` UTF-8 bytes."""
 
     limit: int
     _sections: list[_Section] = field(default_factory=list)
@@ -54,10 +54,10 @@ class MarkdownPage:
         rank: Rank = Rank.QUIET,
         name: str = _REST,
     ) -> None:
-        """Add a section: as many of the `count` items as `share` of the room can take that is left for its rank.
+        """Add as many of the `count` items as fit in `share` of the remaining space.
 
-        `head` and `tail` are lines around them. Without room for these the whole section is left out. What is left out
-        is counted by the section's `name`, and not at all without one. No more items are made than are shown.
+        The whole section is omitted if `head` and `tail` do not fit. Omitted items are counted under `name`, unless it
+        is empty. `items` is consumed lazily.
         """
         self._sections.append(
             _Section(head=head, items=items, tail=tail, count=count, share=share, rank=rank, name=name)
@@ -65,38 +65,38 @@ class MarkdownPage:
 
     def __str__(self) -> str:
         used = 0
-        left_out: dict[str, int] = {}
-        # In the order of the ranks, and of equals in that of the page.
-        for section in sorted(self._sections, key=lambda each: each.rank):
+        omitted: dict[str, int] = {}
+        # The sort is stable, so equal ranks keep their page order.
+        for section in sorted(self._sections, key=lambda section: section.rank):
             more = _fill(section, self.limit - used - _RESERVE)
             used += _size(section.lines)
             if more and section.name:
-                left_out[section.name] = left_out.get(section.name, 0) + more
+                omitted[section.name] = omitted.get(section.name, 0) + more
         lines = [line for section in self._sections for line in section.lines]
-        if left_out:
-            counts = ", ".join(f"{number} {name}" for name, number in left_out.items())
-            told = f"{sum(left_out.values())} more entries do not fit here ({counts})"
-            lines += ["", f"{told}; “lockwarden check” lists all of them."]
+        if omitted:
+            counts = ", ".join(f"{number} {name}" for name, number in omitted.items())
+            notice = f"{sum(omitted.values())} more entries do not fit here ({counts})"
+            lines += ["", f"{notice}; “lockwarden check” lists all of them."]
         return "".join(f"{line}\n" for line in lines)
 
 
 def _fill(section: _Section, left: int) -> int:
-    """Give a section what it may take of the bytes that are left; how many of its items have no room."""
-    room = int(left * section.share) - _size(section.head) - _size(section.tail) - _RESERVE
-    if room < 0:
+    """Fill the section from the available bytes and return the number of omitted items."""
+    budget = int(left * section.share) - _size(section.head) - _size(section.tail) - _RESERVE
+    if budget < 0:
         return max(section.count, 1)
-    kept: list[str] = []
+    lines: list[str] = []
     shown = 0
     for item in section.items:
-        if _size(item) > room:
+        if _size(item) > budget:
             break
-        room -= _size(item)
-        kept += item
+        budget -= _size(item)
+        lines += item
         shown += 1
-    more = section.count - shown
-    told = ["", f"… and {more} more, which do not fit here"] if more else []
-    section.lines = [*section.head, *kept, *told, *section.tail]
-    return more
+    omitted = section.count - shown
+    notice = ["", f"… and {omitted} more, which do not fit here"] if omitted else []
+    section.lines = [*section.head, *lines, *notice, *section.tail]
+    return omitted
 
 
 def _size(lines: Iterable[str]) -> int:

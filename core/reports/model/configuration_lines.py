@@ -1,4 +1,4 @@
-"""Which CLI configuration a run went by: it says where providers come from, and so who is asked at all."""
+"""Describe the CLI configuration, which determines the sources that a run queries."""
 
 from __future__ import annotations
 
@@ -28,69 +28,65 @@ def describe_configuration(used: UsedConfiguration) -> str:
 
 
 def file_words(file: UsedFile) -> str:
-    """One file with its digest, and the commit that it was read at."""
+    """Format a file's path, commit and digest."""
     at = f" at {file.revision[:_DIGITS_OF_A_COMMIT]}" if file.revision else ""
     return f"{file.path}{at} ({file.digest})"
 
 
 def replaced_words(used: UsedConfiguration) -> str:
-    """The hosts that are not asked for their services."""
     return f"host blocks replace the services of {', '.join(used.replaced_hosts)}"
 
 
 def settings_words(settings: UsedSettings) -> str:
-    """What the user's settings decided: it was not said on the command line, and nobody else has the same."""
-    what = " and ".join(
-        word for word, decided in (("sources", settings.sources), ("platforms", settings.platforms)) if decided
+    """Name the values taken from user settings, which the command line does not show and other users do not share."""
+    names = " and ".join(
+        name for name, applied in (("sources", settings.sources), ("platforms", settings.platforms)) if applied
     )
-    return f"the {what} are those of the user's settings, {file_words(settings.file)}"
+    return f"the {names} are those of the user's settings, {file_words(settings.file)}"
 
 
 class ConfigurationFileJson(Struct, frozen=True, kw_only=True):
-    """A file of the CLI configuration."""
+    """A CLI configuration file."""
 
     path: str
     digest: Annotated[str, Meta(pattern="^sha256:[0-9a-f]{64}$")]
     revision: str | UnsetType = UNSET
-    """The full ID of the commit that the file was read at; absent for the disk."""
+    """The full ID of the commit that the file was read from. Absent if it was read from disk."""
 
     @classmethod
     def of(cls, file: UsedFile) -> Self:
-        """One file that was read."""
         return cls(path=file.path, digest=file.digest, revision=file.revision or UNSET)
 
 
 class SettingsJson(Struct, frozen=True, kw_only=True):
-    """The user's settings, where they decided whom the run asked, or for which platforms."""
+    """The user settings file that selected the sources or platforms."""
 
     path: str
     digest: Annotated[str, Meta(pattern="^sha256:[0-9a-f]{64}$")]
     sources: bool
-    """Whether the sources are theirs, since none were named."""
+    """Whether the sources came from this file."""
     platforms: bool
-    """Whether the platforms are theirs, since none were named."""
+    """Whether the platforms came from this file."""
 
     @classmethod
     def of(cls, used: UsedSettings | None) -> Self | UnsetType:
-        """The settings; absent where they decided nothing."""
         if used is None:
             return UNSET
         return cls(path=used.file.path, digest=used.file.digest, sources=used.sources, platforms=used.platforms)
 
 
 class ConfigurationJson(Struct, frozen=True, kw_only=True):
-    """What of the CLI configuration the run went by."""
+    """The CLI configuration used for the run."""
 
     files: list[ConfigurationFileJson]
-    """The files that were read, in the order in which they count; empty without any."""
+    """The files that were read, in order of precedence."""
     replaced_hosts: list[str]
-    """Hosts whose services a host block names, so that they are not asked for them."""
+    """Hosts whose service discovery is overridden by a `host` block."""
     settings: SettingsJson | UnsetType = UNSET
-    """The user's settings; absent where they decided nothing."""
+    """Absent if user settings selected neither sources nor platforms."""
 
     @classmethod
     def of(cls, used: UsedConfiguration | None) -> Self | None:
-        """The same with full values; None where no configuration was looked for."""
         if used is None:
             return None
         return cls(

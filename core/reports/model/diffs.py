@@ -1,4 +1,4 @@
-"""The exact difference between two states of a file, line by line, with line ends that people can see. Pure."""
+"""Compute unified diffs with visible line endings."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from typing import Final
 from msgspec import Struct
 
 _MANY: Final = 4_000
-"""Lines of both states from which on difflib alone takes seconds: its time is that of lines by changes."""
+"""Above this combined line count difflib takes seconds, because its cost is lines times changes."""
 _LINE_END = re.compile(rb"\r\n|\n|\r")
 
 
 class Sign(StrEnum):
-    """What a line of a difference is."""
+    """The kind of a diff line."""
 
     FILE = "="
-    """The name of the file that the lines below are of."""
+    """A file header."""
     PLACE = "@"
     SAME = " "
     ADDED = "+"
@@ -26,28 +26,28 @@ class Sign(StrEnum):
 
 
 class DiffLine(Struct, frozen=True):
-    """One line of a difference, its text exactly as it is in the file but for its end, which is written out."""
+    """A diff line. The text is verbatim, except that unusual line endings are made visible."""
 
     sign: Sign
     text: str
 
 
 def difference(before: bytes, after: bytes, *, around: int = 3) -> tuple[DiffLine, ...]:
-    """The unified difference with some lines around each change; empty when nothing differs.
+    """Return the unified diff, which is empty for equal inputs.
 
-    Bytes that are not UTF-8 stand as lone surrogates, which the screen spells out. A line end other than a line feed,
-    and a missing one at the end of the file, is written out, since it is part of what is written.
+    Invalid UTF-8 becomes lone surrogates, which the TUI escapes. CR, CRLF and a missing final newline are shown,
+    because they are part of what gets written.
     """
     return tuple(_difference(before, after, around))
 
 
 def difference_of_files(files: Iterable[tuple[str, bytes, bytes]]) -> tuple[DiffLine, ...]:
-    """The differences of several files, each below its name; files in which nothing differs are left out."""
-    found: list[DiffLine] = []
+    """Return the diff of each changed file under a file header."""
+    lines: list[DiffLine] = []
     for name, before, after in files:
-        if own := difference(before, after):
-            found += (DiffLine(Sign.FILE, name), *own)
-    return tuple(found)
+        if diff := difference(before, after):
+            lines += (DiffLine(Sign.FILE, name), *diff)
+    return tuple(lines)
 
 
 def _difference(before: bytes, after: bytes, around: int) -> Iterator[DiffLine]:
@@ -68,7 +68,7 @@ def _difference(before: bytes, after: bytes, around: int) -> Iterator[DiffLine]:
 
 
 def _lines(data: bytes) -> list[str]:
-    """The lines of a file, each with its end in a form that can be seen and compared."""
+    """Split into lines, marking every line ending other than LF."""
     lines = []
     start = 0
     for match in _LINE_END.finditer(data):

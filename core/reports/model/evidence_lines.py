@@ -1,4 +1,4 @@
-"""On which evidence bundle a run rests: how old it is, who vouches for it, what was verified again."""
+"""Describe an evidence bundle: its age, its signer and what was re-verified."""
 
 from __future__ import annotations
 
@@ -15,38 +15,39 @@ _UNPROVEN = "and only good signatures of keys that the policy pins count"
 
 
 def evidence_words(recorded: RecordedEvidence) -> str:
-    """One sentence without a full stop. Names and versions in it are text from outside."""
-    who = f"signed by {recorded.signer}, {recorded.fingerprint}" if recorded.vouched else recorded.doubt
+    """Describe the bundle. The result contains unescaped names and versions."""
+    signer = f"signed by {recorded.signer}, {recorded.fingerprint}" if recorded.vouched else recorded.doubt
     return (
-        f"recorded on {recorded.when}, by lockwarden {recorded.tool}, sha256 {recorded.digest[:_DIGITS]}, {who}; nobody"
+        f"recorded on {recorded.when}, by lockwarden {recorded.tool}, sha256 {recorded.digest[:_DIGITS]}, {signer}; nobody"
         f" was asked, {_PROVEN if recorded.vouched else _UNPROVEN}"
     )
 
 
 class EvidenceJson(Struct, frozen=True, kw_only=True):
-    """The evidence bundle that answered in the sources' place."""
+    """The evidence bundle used instead of querying the sources."""
 
     sha256: str
-    """Of the file."""
+    """The digest of the bundle file."""
     made: Time
-    """When it was made, by its own word."""
+    """The creation time that the bundle claims."""
     age_seconds: int
-    """How long ago that was; below zero where it claims to be from the future."""
+    """The bundle's age. Negative if its creation time is in the future."""
     tool: str
-    """The version of Lockwarden that made it, by its own word."""
+    """The Lockwarden version that the bundle claims to be created by."""
     vouched: bool
-    """Whether somebody whom the operator named has signed it. If not, only good signatures of keys that the policy pins
-    count."""
+    """Whether an allowed signer signed the bundle.
+
+    If not, only valid signatures by keys pinned in the policy are accepted.
+    """
     signer: str
-    """Who signed it, by the list of signers that the operator named; empty where nobody of these did."""
+    """The signer's name in the allowed signers file. Empty if no allowed signer signed the bundle."""
     fingerprint: str
-    """Of the SSH key that signed it; empty where it is not signed."""
+    """The fingerprint of the SSH signing key. Empty if the bundle is unsigned."""
     doubt: str
-    """Why nobody vouches for it; empty where somebody does."""
+    """Why the bundle is not trusted. Empty if it is."""
 
     @classmethod
     def of(cls, recorded: RecordedEvidence) -> Self:
-        """One bundle."""
         return cls(
             sha256=recorded.digest,
             made=time_json(recorded.made),

@@ -1,7 +1,4 @@
-"""Failures of sources that many providers or files met, as of a host that is not there: told once, with all that wait.
-
-What is open for such a failure alone is told with it, and not once for each hash of each provider.
-"""
+"""Merge a source failure that affects many providers, and the hashes it left unchecked, into one finding."""
 
 from __future__ import annotations
 
@@ -22,20 +19,19 @@ from lockwarden.core.values.amounts import counted
 from lockwarden.core.values.problem_codes import ProblemCode
 
 Waiting = tuple[FileResult, ProviderReview]
-"""A provider of a file that waits for something."""
 
 
 class FindingsOnce(Struct, frozen=True, kw_only=True):
-    """All that a run has to tell, what several providers wait for once."""
+    """The findings of a run, with shared failures merged."""
 
     told: tuple[LocatedFinding, ...]
-    """In its order; a failure stands where it came first, in the first file that met it."""
+    """In the original order. A shared failure takes the position of its first occurrence."""
     waiting: Mapping[tuple[str, str], tuple[Problem, ...]]
-    """By path and address of a provider, the failures that it waits for and that are told elsewhere."""
+    """The shared failures that block each provider, by lock file path and provider address."""
 
 
 def failures_of(files: Iterable[FileResult]) -> Mapping[Problem, tuple[Waiting, ...]]:
-    """The failures of sources that more than one provider met, or one provider in more than one file."""
+    """Return the source failures that affect more than one lock file entry."""
     pairs = (
         (problem, (file, provider))
         for file in files
@@ -53,22 +49,20 @@ def in_several_files(files: Iterable[FileResult]) -> Mapping[Problem, tuple[Wait
 
 
 def paths_of(waits: Iterable[Waiting]) -> tuple[str, ...]:
-    """The files of those that wait, each once."""
     return tuple(dict.fromkeys(file.path for file, _ in waits))
 
 
 def who_waits(waits: Iterable[Waiting]) -> str:
-    """Which providers wait for something, in one line."""
     return waiting(tuple({name_of(provider): provider for _, provider in waits}.values()))
 
 
 def findings_once(told: Sequence[LocatedFinding], files: Sequence[FileResult]) -> FindingsOnce:
-    """The same, with the failures that several met told once, and without what is open for them alone."""
+    """Report each shared failure once, and drop findings that only follow from it."""
     failures = failures_of(files)
     if not failures:
         return FindingsOnce(told=tuple(told), waiting={})
     by_cause = {problem.cause: problem for problem in failures}
-    waits = {
+    failures_by_entry = {
         (file.path, str(provider.address)): tuple(
             by_cause[problem.cause] for problem in failures_met(provider) if problem.cause in by_cause
         )
@@ -77,26 +71,29 @@ def findings_once(told: Sequence[LocatedFinding], files: Sequence[FileResult]) -
     }
     # An expired key is grouped like a failure, but leaves nothing unchecked.
     blocking = {
-        place: tuple(problem for problem in problems if problem.code is not ProblemCode.SIGNING_KEY_EXPIRED)
-        for place, problems in waits.items()
+        entry_key: tuple(problem for problem in problems if problem.code is not ProblemCode.SIGNING_KEY_EXPIRED)
+        for entry_key, problems in failures_by_entry.items()
     }
-    kept: list[LocatedFinding | Problem] = []
-    open_: defaultdict[tuple[str, str], list[int]] = defaultdict(list)
-    for each in told:
-        place = (each.file.path, "" if each.provider is None else str(each.provider.address))
-        problem = by_cause.get(each.finding.cause)
-        if place in waits and problem in waits[place]:
-            kept += [problem] if problem not in kept else []
-        elif blocking.get(place) and _is_open_for(each.finding, blocking[place]):
-            open_[place].append(each.finding.line or 1)
+    retained: list[LocatedFinding | Problem] = []
+    unchecked_lines: defaultdict[tuple[str, str], list[int]] = defaultdict(list)
+    for located in told:
+        entry_key = (located.file.path, "" if located.provider is None else str(located.provider.address))
+        problem = by_cause.get(located.finding.cause)
+        if entry_key in failures_by_entry and problem in failures_by_entry[entry_key]:
+            retained += [problem] if problem not in retained else []
+        elif blocking.get(entry_key) and _is_open_for(located.finding, blocking[entry_key]):
+            unchecked_lines[entry_key].append(located.finding.line or 1)
         else:
-            kept.append(each)
-    made = (_of_failure(each, failures[each], open_) if isinstance(each, Problem) else each for each in kept)
-    return FindingsOnce(told=tuple(made), waiting=blocking)
+            retained.append(located)
+    merged = (
+        _of_failure(located, failures[located], unchecked_lines) if isinstance(located, Problem) else located
+        for located in retained
+    )
+    return FindingsOnce(told=tuple(merged), waiting=blocking)
 
 
 def _is_open_for(finding: Finding, problems: Sequence[Problem]) -> bool:
-    """Whether it says only that something is open, for failures that are told."""
+    """Return whether the finding only reports a check that these failures prevented."""
     if finding.code == ProblemCode.INCOMPLETE:
         return not finding.lines
     if finding.code != ProblemCode.UNCHECKED:
@@ -114,14 +111,14 @@ def _of_failure(
     lines.append(who_waits(waits))
     if len(paths) > 1:
         lines.append(f"in {len(paths)} files: {', '.join(named(paths))}")
-    for each, one in waits:
-        places = sorted(open_.get((each.path, str(one.address)), ()))
-        if places:
-            where = f"{each.path}: " if len(paths) > 1 else ""
+    for affected_file, affected_provider in waits:
+        numbers = sorted(open_.get((affected_file.path, str(affected_provider.address)), ()))
+        if numbers:
+            prefix = f"{affected_file.path}: " if len(paths) > 1 else ""
             lines.append(
-                f"? {where}{name_of(one)}: {counted(len(places), 'hash', 'hashes')} unchecked, {_lines(places)}"
+                f"? {prefix}{name_of(affected_provider)}: {counted(len(numbers), 'hash', 'hashes')} unchecked, {_lines(numbers)}"
             )
-    found = Finding(
+    finding = Finding(
         code=problem.code,
         severity=problem.severity,
         message=finding_message(problem),
@@ -130,7 +127,7 @@ def _of_failure(
         subject="" if problem.cause is None else problem.cause.id,
         cause=problem.cause,
     )
-    return LocatedFinding(file=file, provider=None, finding=found)
+    return LocatedFinding(file=file, provider=None, finding=finding)
 
 
 def _lines(places: Sequence[int]) -> str:

@@ -1,4 +1,4 @@
-"""What a run has to tell, as one list for every format: problems, changes and verdicts, the loudest first."""
+"""Collect problems, changes and hash verdicts as findings, most severe first."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _ALARMS: Final = frozenset(
     }
 )
 _UNREADABLE: Final = (-1, 0)
-_SEVERITIES: Final = {severity: place for place, severity in enumerate(Severity)}
+_SEVERITIES: Final = {severity: index for index, severity in enumerate(Severity)}
 _RANKS: Final = {ProblemCode.DISOWNED: 2, ProblemCode.UNEXPLAINED: 3}
 _VERDICTS: Final = {
     Verdict.DISOWNED: ProblemCode.DISOWNED,
@@ -44,25 +44,24 @@ _VERDICTS: Final = {
     Verdict.UNCHECKED: ProblemCode.UNCHECKED,
     Verdict.CONFIRMED: ProblemCode.APPROVED,
 }
-"""What a locked hash is told as; a confirmed one only where a record accepts it."""
+"""The problem code for each verdict. A confirmed hash is reported only if it has an approval."""
 
 
 class Finding(Struct, frozen=True, kw_only=True):
-    """One thing to tell, of a provider or of the lock file itself."""
+    """A reportable fact about a provider, a module or a file."""
 
     code: ProblemCode
-    """Stable: of the problem, or the verdict."""
     severity: Severity
     message: str
     """One sentence without a full stop."""
     lines: tuple[str, ...] = ()
-    """What led there and what to do, a line each."""
+    """Reasons and hints, formatted as plain text."""
     line: int | None = None
-    """Line in the lock file, from 1; None where no line is to blame."""
+    """The 1-based line number, if there is one."""
     subject: str = ""
-    """The hash that it is about, in full; empty when it is about no single one."""
+    """The full hash or other identifier that the finding is about, if any."""
     approval: Approval | None = None
-    """The record that accepts it."""
+    """The approval that accepts the hash."""
     cause: Cause | None = None
     """Set if the finding reports a source failure."""
     reasons: tuple[Reason, ...] = ()
@@ -75,12 +74,11 @@ class Finding(Struct, frozen=True, kw_only=True):
 
     @property
     def is_change(self) -> bool:
-        """Whether it tells of a change against the base."""
         return self.code in _CHANGE_CODES
 
     @property
     def is_open(self) -> bool:
-        """Whether it says that something was not checked."""
+        """Whether the finding reports something that could not be checked."""
         return self.code in {
             ProblemCode.UNCHECKED,
             ProblemCode.INCOMPLETE,
@@ -93,65 +91,62 @@ class Finding(Struct, frozen=True, kw_only=True):
 
     @property
     def name(self) -> str:
-        """Its class in a few words."""
-        from lockwarden.core.reports.catalog.lookup import meaning_of  # the tables: where nothing is told, nobody asks
+        """The short title of the problem code."""
+        from lockwarden.core.reports.catalog.lookup import meaning_of  # slow to import
 
         return meaning_of(self.code).name
 
 
 class LocatedFinding(Struct, frozen=True, kw_only=True):
-    """A finding with the lock file and the provider that it is about."""
+    """A finding with its lock file and provider."""
 
     file: FileResult
     provider: ProviderReview | None
-    """None for what is about the lock file itself."""
+    """None for file-level findings."""
     finding: Finding
     weight: tuple[int, int] = sys.maxsize, 0
-    """The provider's; what is about the lock file itself comes after what is as loud and about a provider."""
+    """The provider's sort key. The default puts file-level findings last among those of equal rank."""
 
     @property
     def release(self) -> str:
-        """The provider version in short, or the empty string."""
+        """The provider's short name and version, or an empty string."""
         return "" if self.provider is None else release_of(self.provider)
 
     @property
     def path(self) -> str:
-        """The file that it stands in."""
         return self.file.path
 
     @property
     def about(self) -> str:
-        """By what it is known again, wherever it stands."""
+        """An identifier that does not depend on the location."""
         return "" if self.provider is None else str(self.provider.address)
 
 
 def release_of(provider: ProviderReview) -> str:
-    """How sentences call the provider version."""
+    """Return `namespace/type version`."""
     return f"{provider.address.namespace}/{provider.address.type} {provider.entry.version}"
 
 
 def loudest_first(review: Review) -> tuple[ProviderReview, ...]:
-    """The providers by weight, then by address."""
+    """Sort the providers by severity, then by address."""
     return tuple(sorted(review.providers, key=lambda provider: (provider.weight, provider.address.sort_key)))
 
 
 def findings_of_run(result: RunResult) -> tuple[LocatedFinding, ...]:
-    """Everything that any format tells of a run, the loudest first, whichever file it is in."""
-    return _sorted(told for file in result.files for told in _of_file(file))
+    """Return the findings of all lock files, most severe first."""
+    return _sorted(located for file in result.files for located in _of_file(file))
 
 
 def findings_of_file(file: FileResult) -> tuple[LocatedFinding, ...]:
-    """The same for one lock file."""
     return _sorted(_of_file(file))
 
 
 def provider_findings(provider: ProviderReview) -> tuple[Finding, ...]:
-    """What is to tell of one provider, the loudest first."""
     return tuple(sorted(_of_provider(provider), key=rank_of))
 
 
 def file_findings(file: FileResult) -> Iterator[Finding]:
-    """What is to tell of a lock file itself, in no order."""
+    """Yield the findings that belong to no locked provider, unsorted."""
     yield from map(_of_problem, file.problems)
     if file.review is None:
         return
@@ -184,16 +179,16 @@ def _order(told: LocatedFinding) -> tuple[tuple[int, int], tuple[int, int], tupl
 
 
 def rank_of(finding: Finding) -> tuple[int, int]:
-    """Severity first; then the alarm and changes, disowned, unexplained, and all else in the order in which it came."""
-    loud = finding.is_change or finding.code in _ALARMS
-    return (_SEVERITIES[finding.severity], 1 if loud else _RANKS.get(finding.code, 4))
+    """Rank by severity, then alarms and changes, disowned hashes, unexplained hashes and the rest."""
+    is_urgent = finding.is_change or finding.code in _ALARMS
+    return (_SEVERITIES[finding.severity], 1 if is_urgent else _RANKS.get(finding.code, 4))
 
 
 def finding_message(problem: Problem | FileProblem) -> str:
-    """A problem's sentence with the source that it is of, unless it names the source already."""
+    """Return the message, appending the source unless it is already named."""
     source = problem.source if isinstance(problem, Problem) else ""
-    told = not source or re.search(rf"(?<![\w./-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
-    return problem.message if told else f"{problem.message} ({source})"
+    names_source = not source or re.search(rf"(?<![\w./-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
+    return problem.message if names_source else f"{problem.message} ({source})"
 
 
 def _of_problem(problem: Problem | FileProblem, line: int | None = None) -> Finding:
@@ -208,10 +203,10 @@ def _of_problem(problem: Problem | FileProblem, line: int | None = None) -> Find
 
 
 def _of_provider(provider: ProviderReview) -> Iterator[Finding]:
-    line, came = provider.entry.line, _first_that_came(provider)
+    line, added_line = provider.entry.line, _first_that_came(provider)
     for problem in provider.problems:
-        # Tools for reviewers show only what stands on a changed line, and the block's first line seldom is one.
-        yield _of_problem(problem, came if problem.code in _CHANGE_CODES else line)
+        # Code review tools annotate only changed lines, and the block header rarely changes.
+        yield _of_problem(problem, added_line if problem.code in _CHANGE_CODES else line)
     for row in provider.rows:
         if row.objects:
             yield _of_row(row, Severity.ERROR)
@@ -223,21 +218,21 @@ def _of_provider(provider: ProviderReview) -> Iterator[Finding]:
 
 
 def _first_that_came(provider: ProviderReview) -> int:
-    came = (row.line for row in provider.rows if row.moved is Moved.ADDED and row.line is not None)
-    return min(came, default=provider.entry.line)
+    added_lines = (row.line for row in provider.rows if row.moved is Moved.ADDED and row.line is not None)
+    return min(added_lines, default=provider.entry.line)
 
 
 def _of_row(row: HashRow, severity: Severity) -> Finding:
-    """The hash with the reason that decided; the others follow, and that one again where it has evidence."""
+    """Build a hash's finding. The main reason is repeated in `lines` only if it has evidence."""
     accepted = severity is Severity.NOTE
     deciding = {Tone.FOR} if accepted else {Tone.AGAINST, Tone.OPEN}
     reasons = tuple(reason for reason in row.reasons if reason.tone in deciding)
-    why = reasons[0] if reasons else None
+    main_reason = reasons[0] if reasons else None
     return Finding(
         code=_VERDICTS[row.verdict],
         severity=severity,
-        message=row.hash.text if why is None else f"{row.hash}: {why.text}",
-        lines=tuple(reason_lines(reason for reason in row.reasons if reason is not why or reason.evidence)),
+        message=row.hash.text if main_reason is None else f"{row.hash}: {main_reason.text}",
+        lines=tuple(reason_lines(reason for reason in row.reasons if reason is not main_reason or reason.evidence)),
         line=row.line,
         subject=row.hash.text,
         reasons=reasons,
@@ -246,18 +241,18 @@ def _of_row(row: HashRow, severity: Severity) -> Finding:
 
 
 def _incomplete(provider: ProviderReview) -> Iterator[Finding]:
-    """That something is open, where nothing else says so; and every question without an answer in any case."""
-    questions = tuple(request.text for request in unanswered(provider))
-    told = provider.counts.get(Verdict.UNCHECKED) or any(
+    """Report failed or skipped requests, and an incomplete audit that no other finding mentions."""
+    requests = tuple(request.text for request in unanswered(provider))
+    already_reported = provider.counts.get(Verdict.UNCHECKED) or any(
         problem.code == ProblemCode.PLATFORM_UNCHECKED for problem in provider.problems
     )
-    if not provider.incomplete or (told and not questions):
+    if not provider.incomplete or (already_reported and not requests):
         return
-    first = questions[0] if questions else "the audit has not ended" if provider.waiting else "see the problems"
+    first = requests[0] if requests else "the audit has not ended" if provider.waiting else "see the problems"
     yield Finding(
         code=ProblemCode.INCOMPLETE,
         severity=Severity.WARNING,
         message=f"not everything was asked or answered: {first}",
-        lines=tuple(f"? {each}" for each in questions),
+        lines=tuple(f"? {request}" for request in requests),
         line=provider.entry.line,
     )

@@ -1,4 +1,4 @@
-"""The answer of a review on one line, with the loudest class and the counts that lead there."""
+"""Summarise a review in one line: status, top finding and counts."""
 
 from __future__ import annotations
 
@@ -21,40 +21,38 @@ if TYPE_CHECKING:
 
 
 def loudest_of(file: FileResult) -> LocatedFinding | None:
-    """What a reader of this file's report should see first: the loudest error, else a change that warns, else None."""
+    """Return the file's most severe error, or else a change with a warning, or None."""
     return _loudest(findings_of_file(file))
 
 
 def loudest_of_run(result: RunResult) -> LocatedFinding | None:
-    """The loudest of all files."""
     return _loudest(findings_of_run(result))
 
 
 def loudest_of_all(result: RunResult) -> LocatedFinding | LocatedModuleFinding | None:
-    """The loudest of all files and modules; of equals the file's."""
-    of_files = loudest_of_run(result)
+    """Return the most severe lock file or module finding. Lock files win ties."""
+    lock_finding = loudest_of_run(result)
     if result.modules is None:
-        return of_files
+        return lock_finding
     from lockwarden.core.reports.model.module_findings import findings_of_modules
 
-    of_modules = findings_of_modules(result.modules)
-    if not of_modules or of_modules[0].finding.severity is not Severity.ERROR:
-        return of_files
-    if of_files is not None and of_files.finding.severity is Severity.ERROR:
-        return of_files
-    return of_modules[0]
+    module_findings = findings_of_modules(result.modules)
+    if not module_findings or module_findings[0].finding.severity is not Severity.ERROR:
+        return lock_finding
+    if lock_finding is not None and lock_finding.finding.severity is Severity.ERROR:
+        return lock_finding
+    return module_findings[0]
 
 
 def _loudest(sorted_told: Sequence[LocatedFinding]) -> LocatedFinding | None:
-    for told in sorted_told:
-        finding = told.finding
+    for located in sorted_told:
+        finding = located.finding
         if finding.severity is Severity.ERROR or (finding.severity is Severity.WARNING and finding.is_change):
-            return told
+            return located
     return None
 
 
 def answer_of(file: FileResult) -> Answer:
-    """Whether to commit, in words."""
     if file.checked:
         return answer_for(file.exit_code)
     if file.review is None:
@@ -63,23 +61,21 @@ def answer_of(file: FileResult) -> Answer:
 
 
 def answer_of_run(result: RunResult) -> Answer:
-    """The answer of the worst file, or of the modules where they are worse; of a run without any, that there is nothing
-    to object to.
-    """
+    """Return the worst status among the files and modules. An empty run passes."""
     code = worst(file.exit_code for file in result.files)
     if result.modules is not None and result.exit_code is not code:
         return answer_for(result.exit_code)
-    answers = [answer_of(file) for file in result.files if file.exit_code is code]
-    return answers[0] if answers else Answer.GOOD
+    statuses = [answer_of(file) for file in result.files if file.exit_code is code]
+    return statuses[0] if statuses else Answer.GOOD
 
 
 def headline(file: FileResult) -> str:
-    """The answer, the loudest class where the counts do not tell it already, and the counts."""
+    """Format the status, the top finding and the counts."""
     return ": ".join((answer_of(file).label, *headline_details(file)))
 
 
 def headline_details(file: FileResult) -> Iterator[str]:
-    """What follows the answer: the loudest class and the counts, or why the file cannot be read."""
+    """Yield the top finding and the counts, or the reason why the file is unreadable."""
     if file.review is None and file.checked:
         yield ", ".join((*_problem_counts(file.problems), file.checked))
         return
@@ -93,14 +89,11 @@ def headline_details(file: FileResult) -> Iterator[str]:
 
 
 def loudest_phrase(file: FileResult) -> str:
-    """The loudest class and where it is, as in “hashes swapped in acme/widget 1.2.3”.
-
-    Empty where nothing is loud, and where a verdict is the loudest: then the counts begin with it.
-    """
-    told = loudest_of(file)
-    if told is None or told.finding.code.value in set(Verdict):
+    """Return a phrase such as "hashes swapped in acme/widget 1.2.3". Verdicts are left to the counts."""
+    located = loudest_of(file)
+    if located is None or located.finding.code.value in set(Verdict):
         return ""
-    return f"{told.finding.name} in {told.release}" if told.release else told.finding.name
+    return f"{located.finding.name} in {located.release}" if located.release else located.finding.name
 
 
 def _problem_counts(problems: Sequence[Problem | FileProblem]) -> Iterator[str]:
@@ -110,7 +103,7 @@ def _problem_counts(problems: Sequence[Problem | FileProblem]) -> Iterator[str]:
 
 
 def _why_not(problems: Sequence[FileProblem]) -> Iterator[str]:
-    """The one problem, or how many there are; whoever asked for the report tells all of them elsewhere."""
+    """Yield the only error, or the number of errors. The caller prints the details."""
     if len(problems) == 1:
         yield problems[0].message
     elif problems:
@@ -118,7 +111,7 @@ def _why_not(problems: Sequence[FileProblem]) -> Iterator[str]:
 
 
 def verdict_counts(counts: Mapping[Verdict, int], approved: int) -> Iterator[str]:
-    """How many hashes have which verdict; `approved` of the unexplained ones are accepted by a record."""
+    """Yield a count per verdict, listing `approved` unexplained hashes separately."""
     for verdict in Verdict:
         accepted = approved if verdict is Verdict.UNEXPLAINED else 0
         if number := counts.get(verdict, 0) - accepted:
@@ -128,10 +121,7 @@ def verdict_counts(counts: Mapping[Verdict, int], approved: int) -> Iterator[str
 
 
 def counts_in_words(review: Review) -> str:
-    """How many hashes have which verdict, and how many problems there are; approved findings are counted apart.
-
-    A failure that several providers met is one problem, as it is told once.
-    """
+    """Count the verdicts and problems. A failure shared by several providers is one problem."""
     approved = sum(provider.approved for provider in review.providers if not provider.waiting)
     counts = list(verdict_counts(review.counts, approved))
     shared = shared_problems(review.providers)

@@ -1,4 +1,4 @@
-"""What a source was not asked or did not answer, in words."""
+"""Describe failed and skipped source requests."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozense
 
 
 def unanswered(provider: ProviderReview, *, told: Collection[Cause] | None = None) -> Iterator[OpenRequest]:
-    """Yield the open requests, except those with a cause in `told` (by default, those of the provider's problems)."""
+    """Yield the open requests whose cause is not in `reported` (default: the causes of the provider's problems)."""
     told = collect_causes(provider.problems) if told is None else told
-    for answer in () if provider.audit is None else provider.audit.source_answers:
-        yield from _of_source(answer, told)
+    for result in () if provider.audit is None else provider.audit.source_answers:
+        yield from _of_source(result, told)
 
 
 def _of_source(answer: SourceAnswer, told: Collection[Cause]) -> Iterator[OpenRequest]:

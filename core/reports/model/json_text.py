@@ -1,4 +1,4 @@
-"""The text of a JSON document, from structs or from dictionaries."""
+"""Serialise JSON reports."""
 
 from __future__ import annotations
 
@@ -14,17 +14,16 @@ Json = dict[str, Any]
 
 
 def json_text(document: msgspec.Struct | Json) -> str:
-    """A whole document, indented, with a line feed at the end. Members come in the order of the struct's fields.
+    """Return indented JSON in field order, with a final newline.
 
-    It is ASCII, so that no character of a hostile text reaches a terminal as it is; `json` would leave DEL alone.
-    Nor is there anything that the log of a CI job takes for a command: `##` can only be in a string, and no string
-    begins a line.
+    The output is printable ASCII, so untrusted text cannot control a terminal (`json` alone leaves DEL unescaped). It
+    cannot contain CI log commands either: `##` is escaped, and string content never starts a line.
     """
-    plain = msgspec.to_builtins(document, enc_hook=encode_hint)  # msgspec's own encoder refuses half a surrogate pair
+    plain = msgspec.to_builtins(document, enc_hook=encode_hint)  # msgspec's encoder rejects lone surrogates
     text = json.dumps(plain, ensure_ascii=True)
     try:
         text = msgspec.json.format(text, indent=2)
-    except msgspec.DecodeError:  # half a surrogate pair, which JSON can escape and msgspec does not know
+    except msgspec.DecodeError:  # msgspec cannot parse an escaped lone surrogate
         indented = io.StringIO()
         json.dump(plain, indented, indent=2, ensure_ascii=True)
         text = indented.getvalue()

@@ -1,7 +1,6 @@
-"""What several objects of the JSON reports have in common: forms of values, sources, problems and documents.
+"""Types shared by the JSON reports. Values are unabridged and in a stable order.
 
-`scripts/schemas.py` makes the published schemas from these structs: the types, and the docstrings as descriptions.
-Values are full and in a stable order.
+`scripts/schemas.py` generates the published schemas from these structs and their docstrings.
 """
 
 from __future__ import annotations
@@ -20,20 +19,20 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
 
 HexDigits = Annotated[str, Meta(pattern="^[0-9A-F]*$")]
-"""Of a fingerprint or of a key's ID; may be empty."""
+"""A fingerprint or key ID. May be empty."""
 SourceId = Annotated[str, Meta(description="The source's id.")]
 Time = Annotated[str, Meta(description="RFC 3339, UTC, to the second.")]
 
 
 class ToolJson(Struct, frozen=True, kw_only=True):
-    """The program that wrote it."""
+    """The program that wrote the report."""
 
     name: Literal["Lockwarden"] = "Lockwarden"
     version: str
 
 
 class SourceJson(Struct, frozen=True, kw_only=True):
-    """A place that was asked."""
+    """A source of provider packages."""
 
     id: str
     """Short name, unique in the report."""
@@ -42,27 +41,25 @@ class SourceJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, source: SourceRef) -> Self:
-        """One source of the run."""
         return cls(id=source.id, kind=source.kind, location=source.location)
 
 
 class ProblemJson(Struct, frozen=True, kw_only=True):
-    """Something that a person should know beyond the verdict on one hash. An error objects to the lock file."""
+    """A problem other than a hash verdict. An error fails the check."""
 
     code: str
-    """A stable word; docs/problem-codes.md explains each."""
+    """A stable identifier, described in docs/problem-codes.md."""
     severity: Severity
     message: str
     hint: str
-    """What to do about it; may be empty."""
+    """The suggested fix. May be empty."""
     source: str
-    """The source's id; empty when the problem is of the lock file itself."""
+    """The source's ID. Empty for a problem in the lock file itself."""
     line: int | None
-    """Line in the lock file, from 1; null where no line is to blame."""
+    """The 1-based line in the lock file, or null if there is none."""
 
     @classmethod
     def of(cls, problem: Problem | FileProblem) -> Self:
-        """A problem of a provider, of a source, or of a lock file as it lies on disk."""
         return cls(
             code=problem.code,
             severity=problem.severity,
@@ -74,16 +71,15 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
 
 
 class DocumentJson(Struct, frozen=True, kw_only=True):
-    """A document that a source answered with."""
+    """A document served by a source."""
 
     name: str
     url: str
-    """Without query and user information."""
+    """The URL without its query string and credentials."""
     sha256: str
 
     @classmethod
     def of(cls, document: Document) -> Self:
-        """The same as evidence has it."""
         return cls(name=document.name, url=document.url, sha256=document.sha256)
 
 
@@ -92,25 +88,21 @@ def time_json(time: datetime) -> str: ...
 @overload
 def time_json(time: datetime | None) -> str | None: ...
 def time_json(time: datetime | None) -> str | None:
-    """A time in UTC to the second, as RFC 3339 has it."""
+    """Format as RFC 3339 in UTC, to the second."""
     return None if time is None else time.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def hash_json(hash_: Hash | None) -> str | None:
-    """A hash in full."""
     return None if hash_ is None else hash_.text
 
 
 def hashes_json(hashes: Iterable[Hash]) -> list[str]:
-    """Hashes in full, in byte order."""
     return sorted(hash_.text for hash_ in hashes)
 
 
 def platform_json(platform: Platform | None) -> str | None:
-    """A platform as `OS_ARCH`."""
     return None if platform is None else str(platform)
 
 
 def platforms_json(platforms: Iterable[Platform]) -> list[str]:
-    """Platforms in the order of their names."""
     return sorted(str(platform) for platform in platforms)

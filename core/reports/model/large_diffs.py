@@ -1,7 +1,7 @@
-"""The difference of files with thousands of lines and changes, in a time that grows with their lines alone. Pure.
+"""Diff large files quickly with the patience algorithm.
 
-Lines that stand once in both states, in the same order, are taken for the same; difflib compares only what lies between
-two of them. So it is still exact: what is added and removed makes the one state of the other.
+Lines that occur once in each file, in the same order, are anchors. difflib compares only the gaps between them.
+Applying the diff still reproduces the new file exactly.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from difflib import Match, SequenceMatcher
 
 
 def unified(old: Sequence[str], new: Sequence[str], around: int) -> Iterator[tuple[str, str]]:
-    """The lines of a unified difference, each with its sign; `@` for where in both states the next ones are."""
+    """Yield `(sign, text)` for each diff line. Hunk headers have the sign `@`."""
     for group in _Anchored(old, new).get_grouped_opcodes(around):
         (_, first, _, other, _), (_, _, last, _, other_last) = group[0], group[-1]
         yield "@", f"@@ -{_range(first, last)} +{_range(other, other_last)} @@"
@@ -26,14 +26,14 @@ def unified(old: Sequence[str], new: Sequence[str], around: int) -> Iterator[tup
 
 
 def _range(begin: int, end: int) -> str:
-    """Lines as a unified difference counts them: from one, and an empty range by the line before it."""
+    """Format a 1-based hunk range. An empty range names the preceding line."""
     if end - begin == 1:
         return str(begin + 1)
     return f"{begin + (end > begin)},{end - begin}"
 
 
 class _Anchored(SequenceMatcher[str]):
-    """Groups changes as difflib does, from matches that are found piece by piece."""
+    """A SequenceMatcher that searches only between anchors."""
 
     def __init__(self, old: Sequence[str], new: Sequence[str]) -> None:
         super().__init__(None, old, new)
@@ -43,52 +43,52 @@ class _Anchored(SequenceMatcher[str]):
     b: Sequence[str]
 
     def get_matching_blocks(self) -> list[Match]:
-        """What is the same in both, in order, and an empty match at the end of both."""
-        found: list[Match] = []
+        """Return the matches in order, followed by difflib's empty sentinel."""
+        matches: list[Match] = []
         for a, b, size in (*_pieces(self._old, self._new), (len(self._old), len(self._new), 0)):
-            before = found[-1] if found else None
-            if before is not None and size and (before.a + before.size, before.b + before.size) == (a, b):
-                found[-1] = Match(before.a, before.b, before.size + size)
+            previous = matches[-1] if matches else None
+            if previous is not None and size and (previous.a + previous.size, previous.b + previous.size) == (a, b):
+                matches[-1] = Match(previous.a, previous.b, previous.size + size)
             else:
-                found.append(Match(a, b, size))
-        return found
+                matches.append(Match(a, b, size))
+        return matches
 
 
 def _pieces(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, int, int]]:
-    """Matches between the anchors, and the anchors."""
+    """Yield the anchors and the matches between them."""
     begin = new_begin = 0
-    for place, new_place in (*_anchors(old, new), (len(old), len(new))):
-        if place > begin and new_place > new_begin:
-            between = SequenceMatcher(None, old[begin:place], new[new_begin:new_place])
+    for old_index, new_index in (*_anchors(old, new), (len(old), len(new))):
+        if old_index > begin and new_index > new_begin:
+            between = SequenceMatcher(None, old[begin:old_index], new[new_begin:new_index])
             yield from (
                 (begin + match.a, new_begin + match.b, match.size)
                 for match in between.get_matching_blocks()
                 if match.size
             )
-        if place < len(old):
-            yield place, new_place, 1
-        begin, new_begin = place + 1, new_place + 1
+        if old_index < len(old):
+            yield old_index, new_index, 1
+        begin, new_begin = old_index + 1, new_index + 1
 
 
 def _anchors(old: Sequence[str], new: Sequence[str]) -> list[tuple[int, int]]:
-    """Places of lines that stand once in each state: the most of them whose order is the same in both."""
+    """Return the index pairs of the longest common subsequence of unique lines."""
     in_old, in_new = Counter(old), Counter(new)
-    places = {line: place for place, line in enumerate(new) if in_new[line] == 1 == in_old[line]}
-    pairs = [(place, places[line]) for place, line in enumerate(old) if line in places]
+    new_indexes = {line: index for index, line in enumerate(new) if in_new[line] == 1 == in_old[line]}
+    pairs = [(index, new_indexes[line]) for index, line in enumerate(old) if line in new_indexes]
     ends: list[int] = []
-    """By length, the smallest place in the new state at which a row of pairs in order ends."""
+    """For each length, the smallest new index that ends an increasing subsequence."""
     last: list[int] = []
-    """Which pair that is."""
-    before: list[int] = []
-    """The pair before each, in the longest row that ends with it; -1 for none."""
-    for number, (_, new_place) in enumerate(pairs):
-        length = bisect_left(ends, new_place)
-        before.append(last[length - 1] if length else -1)
-        ends[length : length + 1] = [new_place]
+    """The pair that each item of `ends` belongs to."""
+    predecessors: list[int] = []
+    """Each pair's predecessor in its longest subsequence, or -1."""
+    for number, (_, new_index) in enumerate(pairs):
+        length = bisect_left(ends, new_index)
+        predecessors.append(last[length - 1] if length else -1)
+        ends[length : length + 1] = [new_index]
         last[length : length + 1] = [number]
-    row: list[tuple[int, int]] = []
+    anchors: list[tuple[int, int]] = []
     number = last[-1] if last else -1
     while number >= 0:
-        row.append(pairs[number])
-        number = before[number]
-    return row[::-1]
+        anchors.append(pairs[number])
+        number = predecessors[number]
+    return anchors[::-1]

@@ -1,4 +1,4 @@
-"""Bounds on what a report says, so that hostile input cannot make it useless; whatever is left out is counted."""
+"""Limit report sizes so that hostile input cannot flood them. Omissions are always counted."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ _PROVIDER_ITEM_DEPTH: Final = 6
 
 
 def shortened(text: str, limit: int) -> str:
-    """The text, or its beginning with the number of characters that are left out."""
+    """Cut the text at `limit` characters and append the number omitted."""
     if len(text) <= limit:
         return text
     return f"{text[:limit]}… ({len(text) - limit} more characters)"
 
 
 def first_of(lines: Sequence[str], limit: int) -> tuple[str, ...]:
-    """The lines, or the first of them with the number of those that are left out."""
+    """Keep the first `limit` lines and append the number omitted."""
     if len(lines) <= limit:
         return tuple(lines)
     return (*lines[:limit], f"… ({len(lines) - limit} more lines)")
 
 
 class Room:
-    """How many bytes a part of a JSON report may still take. What has no room is left out, and counted by its name."""
+    """The bytes left for part of a JSON report, and the number of omitted items by name."""
 
     def __init__(self, size: int, *, depth: int | None = None) -> None:
         """Measure items at indentation level `depth`, or unindented without one."""
@@ -42,8 +42,8 @@ class Room:
         self.omitted: dict[str, int] = {}
 
     def taken(self, name: str, items: Iterable[Bounded]) -> list[Bounded]:
-        """The first items that there is room for; behind the first that has none, all others are left out."""
-        kept: list[Bounded] = []
+        """Return the leading items that fit, and count the rest as omitted."""
+        included: list[Bounded] = []
         full = False
         for item in items:
             size = 0 if full else self._measure(item)
@@ -52,8 +52,8 @@ class Room:
                 self.omitted[name] = self.omitted.get(name, 0) + 1
             else:
                 self.left -= size
-                kept.append(item)
-        return kept
+                included.append(item)
+        return included
 
     def _measure(self, item: object) -> int:
         if self._depth is None:
@@ -63,7 +63,7 @@ class Room:
 
 
 class Shares:
-    """Divides what a JSON report may take among the providers that are still to come."""
+    """Divides a JSON report's size limit among the remaining providers."""
 
     def __init__(self, left: int, providers: int, *, equal: bool) -> None:
         """Give providers `equal` shares, or else let each use all remaining space."""
@@ -77,11 +77,10 @@ class Shares:
         return self.left // self._providers if self._equal else self.left
 
     def give(self) -> Room:
-        """The room of the next provider."""
         return Room(self._share, depth=_PROVIDER_ITEM_DEPTH)
 
     def settle(self, given: Room) -> None:
-        """Take back what a provider did not need."""
+        """Reclaim the unused part of a provider's budget."""
         self.left -= self._share - given.left
         self.omitted += sum(given.omitted.values())
         self._providers -= 1
@@ -104,15 +103,15 @@ def fit_json(render: Callable[[int], tuple[str, int]], limit: int, on_omitted: C
 
 
 def bounded_text(lines: Iterable[str], limit: int) -> str:
-    """Lines with line feeds, as many as there is room for in about `limit` bytes, and how many are left out."""
-    kept: list[str] = []
-    room, left_out = limit, 0
+    """Join the lines that fit in about `limit` bytes and append the number omitted."""
+    included: list[str] = []
+    remaining, omitted = limit, 0
     for line in lines:
-        room -= len(line.encode("utf-8", "surrogatepass")) + 1
-        if room < 0:
-            left_out += 1
+        remaining -= len(line.encode("utf-8", "surrogatepass")) + 1
+        if remaining < 0:
+            omitted += 1
         else:
-            kept.append(f"{line}\n")
-    if left_out:
-        kept.append(f"… {left_out} more lines are left out: a report has at most {limit // 1_000_000} MB\n")
-    return "".join(kept)
+            included.append(f"{line}\n")
+    if omitted:
+        included.append(f"… {omitted} more lines are left out: a report has at most {limit // 1_000_000} MB\n")
+    return "".join(included)

@@ -1,4 +1,4 @@
-"""What a run has to tell of modules, as one list for every format, the loudest first; without secrets of addresses."""
+"""Collect module findings, most severe first, with credentials redacted from source addresses."""
 
 from __future__ import annotations
 
@@ -21,81 +21,79 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.source_redaction import redacted_source
 
 _LOUDEST: Final = (ProblemCode.MODULE_RELOCKED, ProblemCode.MODULE_LOCK_FALSE, ProblemCode.MODULE_MOVED)
-_SEVERITIES: Final = {severity: place for place, severity in enumerate(Severity)}
+_SEVERITIES: Final = {severity: index for index, severity in enumerate(Severity)}
 _DIGITS: Final = 12
-"""Of a commit ID or a digest, as many are told; the JSON report has all of them."""
+"""The displayed length of commit IDs and digests. JSON reports have the full values."""
 
 
 class LocatedModuleFinding(Struct, frozen=True, kw_only=True):
-    """One finding with its place: a call in a file of the configuration, or an entry of the module lock."""
+    """A finding at a module call or a module lock entry."""
 
     path: str
     finding: Finding
     name: str = ""
-    """The call's; empty for what is about no call."""
+    """The module call's name, if there is a call."""
     source: str = ""
-    """Its address, without what may be a secret."""
+    """The redacted source address."""
 
     @property
     def release(self) -> str:
-        """What short sentences call it, or the empty string."""
+        """The module's display name, or an empty string."""
         return f"module {self.name}" if self.name else ""
 
     @property
     def about(self) -> str:
-        """By what it is known again, wherever it stands."""
+        """An identifier that does not depend on the location."""
         return f"module {self.name} {self.source}"
 
 
 def findings_of_modules(review: ModuleReview) -> tuple[LocatedModuleFinding, ...]:
-    """Everything that any format tells of the modules of a run."""
-    told = [each for listing in review.listings for each in findings_of_listing(listing)]
-    return loudest_modules_first((*(each for lock in review.locks for each in findings_of_lock(lock)), *told))
+    """Return the findings of all configurations and module lock files."""
+    findings = [located for listing in review.listings for located in findings_of_listing(listing)]
+    return loudest_modules_first((*(located for lock in review.locks for located in findings_of_lock(lock)), *findings))
 
 
 def loudest_modules_first(told: Iterable[LocatedModuleFinding]) -> tuple[LocatedModuleFinding, ...]:
-    """By severity, then a call that stayed while what it is locked as did not, and a source that moved."""
-    return tuple(sorted(told, key=lambda each: module_rank(each.finding)))
+    """Sort by severity, with relocked and moved modules first."""
+    return tuple(sorted(told, key=lambda located: module_rank(located.finding)))
 
 
 def module_rank(finding: Finding) -> tuple[int, int]:
-    """How loud a finding is; smaller is louder."""
-    place = _LOUDEST.index(finding.code) if finding.code in _LOUDEST else len(_LOUDEST)
-    return _SEVERITIES[finding.severity], place
+    """Return a sort key. Lower is more severe."""
+    priority = _LOUDEST.index(finding.code) if finding.code in _LOUDEST else len(_LOUDEST)
+    return _SEVERITIES[finding.severity], priority
 
 
 def findings_of_listing(listing: ModuleListing) -> tuple[LocatedModuleFinding, ...]:
-    """What is to tell of one configuration."""
     return loudest_modules_first(_of_listing(listing))
 
 
 def _of_listing(listing: ModuleListing) -> Iterator[LocatedModuleFinding]:
     for problem in listing.problems:
-        unread = Finding(
+        finding = Finding(
             code=ProblemCode.MODULE_CONFIGURATION_UNREADABLE,
             severity=Severity.ERROR,
             message=problem.message,
             line=problem.line or None,
         )
-        yield LocatedModuleFinding(path=problem.path, finding=unread)
+        yield LocatedModuleFinding(path=problem.path, finding=finding)
     for listed in listing.calls:
         yield from findings_of_call(listed)
 
 
 def findings_of_call(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
-    """What is to tell of one call, in the order of the rules."""
     call = listed.call
     source = redacted_source(call.source) if call.source else ""
-    for found in findings_of(listed):
-        finding = _finding(found, call.line, f"source {source}" if source else "")
+    for module_finding in findings_of(listed):
+        finding = _finding(module_finding, call.line, f"source {source}" if source else "")
         yield LocatedModuleFinding(path=call.path, finding=finding, name=call_name(listed), source=source)
 
 
 def findings_of_lock(lock: LockReview) -> Iterator[LocatedModuleFinding]:
-    """What is to tell of entries of a module lock that no call has which was looked at."""
-    for line, change, found in lock.findings:
+    """Yield the findings for lock entries that match none of the checked calls."""
+    for line, change, finding in lock.findings:
         source = redacted_source(change.entry.source)
-        yield LocatedModuleFinding(path=lock.path, finding=_finding(found, line, f"source {source}"), source=source)
+        yield LocatedModuleFinding(path=lock.path, finding=_finding(finding, line, f"source {source}"), source=source)
 
 
 def _finding(found: ModuleFinding, line: int, source: str) -> Finding:
@@ -109,7 +107,6 @@ def _finding(found: ModuleFinding, line: int, source: str) -> Finding:
 
 
 def answer_of_listing(listing: ModuleListing) -> Answer:
-    """Whether to commit, as far as the modules of one configuration go."""
     return answer_for(exit_code_of([listing]))
 
 
@@ -119,28 +116,28 @@ def lock_code(lock: LockReview) -> ExitCode:
 
 
 def listing_headline(listing: ModuleListing) -> str:
-    """The answer of one configuration, its loudest class and the counts, on one line."""
+    """Format a configuration's status, top finding and counts."""
     return f"{answer_of_listing(listing).label}: {summarize_listing(listing)}"
 
 
 def summarize_listing(listing: ModuleListing) -> str:
     """Name the most severe finding of a configuration, and count its findings and module calls."""
-    told = findings_of_listing(listing)
-    counts = Counter(each.finding.severity for each in told)
-    words = [
+    findings = findings_of_listing(listing)
+    counts = Counter(located.finding.severity for located in findings)
+    parts = [
         f"{counts[severity]} {severity}{'s'[: counts[severity] != 1]}" for severity in Severity if counts[severity]
     ]
     total = len(listing.calls)
-    words.append(f"{total} module call{'s'[: total != 1]}")
+    parts.append(f"{total} module call{'s'[: total != 1]}")
     if listing.not_installed:
-        words.append(f"{listing.not_installed} not installed, and not looked into")
-    first = told[0] if told and told[0].finding.severity is not Severity.NOTE else None
-    loudest = [] if first is None else [f"{first.finding.name}{f' in {first.name}' if first.name else ''}"]
-    return ": ".join([*loudest, ", ".join(words)])
+        parts.append(f"{listing.not_installed} not installed, and not looked into")
+    first = findings[0] if findings and findings[0].finding.severity is not Severity.NOTE else None
+    top_finding = [] if first is None else [f"{first.finding.name}{f' in {first.name}' if first.name else ''}"]
+    return ": ".join([*top_finding, ", ".join(parts)])
 
 
 def lock_line(lock: LockReview) -> str:
-    """Which module lock counted, as one sentence without a full stop."""
-    where = f"{lock.revision}, {lock.commit[:_DIGITS]}" if lock.revision else "working tree"
-    what = f"sha256 {lock.digest[:_DIGITS]}" if lock.digest else "there is none"
-    return f"{shortened(lock.path, 200)} ({where}, {what})"
+    """Format the path, revision and digest of a module lock file."""
+    revision = f"{lock.revision}, {lock.commit[:_DIGITS]}" if lock.revision else "working tree"
+    digest = f"sha256 {lock.digest[:_DIGITS]}" if lock.digest else "there is none"
+    return f"{shortened(lock.path, 200)} ({revision}, {digest})"

@@ -1,4 +1,4 @@
-"""The module calls of configurations as text. No secret of an address is in it."""
+"""Format module calls as text, with credentials redacted from source addresses."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ GLYPHS: Final = {
 }
 
 SIGNS: Final = {Severity.ERROR: "✗", Severity.WARNING: "?", Severity.NOTE: "·"}
-"""A warning leaves something open."""
+"""A module warning means that a check is incomplete."""
 
 
 def module_lines(listings: Sequence[ModuleListing]) -> Iterator[str]:
-    """Every call with its place, its source, its class and why, and what speaks against it."""
-    for place, listing in enumerate(listings):
-        if place:
+    """Yield each call's location, source, pinning and findings."""
+    for index, listing in enumerate(listings):
+        if index:
             yield ""
         yield f"{listing.path}: {_counts(listing)}"
         for call in listing.calls:
@@ -44,30 +44,30 @@ def module_lines(listings: Sequence[ModuleListing]) -> Iterator[str]:
 
 
 def explained_calls(listings: Sequence[ModuleListing], key: str) -> Iterator[str]:
-    """All that is known of the calls with this key, such as `network.subnets`; nothing where there is none."""
+    """Yield the details of the calls with this key, such as `network.subnets`."""
     for listing in listings:
-        found = [call for call in listing.calls if call.key == key and not call.call.test]
-        if found:
+        calls = [call for call in listing.calls if call.key == key and not call.call.test]
+        if calls:
             yield f"{listing.path}: {listing.client.command}"
-        for call in found:
+        for call in calls:
             yield from _call_lines(call)
 
 
 def _counts(listing: ModuleListing) -> str:
     counts = Counter(call.classified.pinning for call in listing.calls)
     total = f"{len(listing.calls)} module call{'s'[: len(listing.calls) != 1]}"
-    return "; ".join([total, *(f"{counts[each]} {each.label}" for each in Pinning if counts[each])])
+    return "; ".join([total, *(f"{counts[pinning]} {pinning.label}" for pinning in Pinning if counts[pinning])])
 
 
 def _call_lines(listed: ListedCall) -> Iterator[str]:
-    call, found = listed.call, listed.classified
-    kind = f", {found.kind}" if found.kind and found.kind != found.pinning else ""
-    yield f"  {GLYPHS[found.pinning]} {call.path}:{call.line}  {call_name(listed)}  {found.pinning.label}{kind}"
+    call, classification = listed.call, listed.classified
+    kind = f", {classification.kind}" if classification.kind and classification.kind != classification.pinning else ""
+    yield f"  {GLYPHS[classification.pinning]} {call.path}:{call.line}  {call_name(listed)}  {classification.pinning.label}{kind}"
     if call.source:
         version = f"  version {shortened(call.version, _LONGEST)}" if call.version else ""
         yield f"      {redacted_source(call.source)}{version}"
-    if found.pinning not in {Pinning.UNKNOWN, Pinning.REFUSED}:  # their reason is a finding
-        yield f"      {found.reason}"
+    if classification.pinning not in {Pinning.UNKNOWN, Pinning.REFUSED}:  # their reason is a finding
+        yield f"      {classification.reason}"
     if listed.installed is InstalledState.INSTALLED:
         yield f"      installed{f' {listed.version}' if listed.version else ''} in {listed.folder}"
     if isinstance(listed.resolution, Resolved):
@@ -93,5 +93,5 @@ def _resolved_lines(resolved: Resolved) -> Iterator[str]:
 
 
 def call_name(listed: ListedCall) -> str:
-    """How a call is called: by the names of those that lead there, and a test's by its run."""
+    """Return the call's dotted path, prefixed with `run.` in a test file."""
     return shortened(f"run.{listed.key}" if listed.call.test else listed.key, _LONGEST)

@@ -1,4 +1,4 @@
-"""What several providers of a lock file have in common that stays open: told once, with all that wait for it."""
+"""Group source failures by cause."""
 
 from __future__ import annotations
 
@@ -43,8 +43,8 @@ def group_by_key(
 def failures_met(provider: ProviderReview) -> tuple[Problem, ...]:
     """Return one problem for each cause that made a source or a package unavailable, and for each expired key."""
     failures: dict[Cause | None, Problem] = {}
-    for answer in () if provider.audit is None else provider.audit.source_answers:
-        for problem in _failures(answer):
+    for result in () if provider.audit is None else provider.audit.source_answers:
+        for problem in _failures(result):
             failures.setdefault(problem.cause, problem)
     for problem in provider.problems:
         if problem.code is ProblemCode.SIGNING_KEY_EXPIRED and problem.cause is not None:
@@ -128,5 +128,5 @@ def open_reasons(reasons: Iterable[Reason], told: Collection[Problem]) -> Iterat
 
 
 def name_of(provider: ProviderReview) -> str:
-    """A provider version by its whole address."""
+    """Return `host/namespace/type version`."""
     return f"{provider.address} {provider.entry.version}"

@@ -1,6 +1,6 @@
-"""By which policy and approvals lock files were judged, in words: path, revision and digest, or that there is none.
+"""Describe the policy and approvals files that were applied.
 
-A path alone says little: the change under review may have another file there.
+The revision and digest are included because the change under review may have a different file at the same path.
 """
 
 from __future__ import annotations
@@ -11,19 +11,19 @@ from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.context import StandardFile, Standards
 
 _DIGITS = 12
-"""Of a commit ID or a digest, as many are told; the JSON report has all of them."""
+"""The displayed length of commit IDs and digests. JSON reports have the full values."""
 ON_DISK = "working tree"
 OUTSIDE = "outside"
-"""The place of a file that the operator named and that no change of the repository reaches."""
+"""The location of a user-supplied file outside the repository."""
 
 
 def where_read(file: StandardFile) -> str:
-    """Where a file was read: the commit ID, the working tree, or outside of it."""
+    """Return the commit ID that the file was read from, `ON_DISK` or `OUTSIDE`."""
     return OUTSIDE if file.outside else file.commit or ON_DISK
 
 
 def standards_line(standards: Standards) -> str:
-    """What a lock file was held against, as one sentence without a full stop."""
+    """List the applied and proposed policy and approvals files."""
     parts = [
         _those("policy", "no policy", (file for file in standards.policy_files if not file.proposed)),
         _those("approvals", "no approvals", (file for file in standards.approval_files if not file.proposed)),
@@ -35,43 +35,49 @@ def standards_line(standards: Standards) -> str:
 
 
 def files_line(what: str, files: Iterable[StandardFile]) -> str:
-    """Some files after the word for what they are; empty where there are none."""
+    """List the files after a label, or return an empty string if there are none."""
     return _those(what, "", files)
 
 
 def _those(what: str, none: str, files: Iterable[StandardFile]) -> str:
-    told = " and ".join(map(_file, files))
-    return f"{what} {told}" if told else none
+    descriptions = " and ".join(map(_file, files))
+    return f"{what} {descriptions}" if descriptions else none
 
 
 def _file(file: StandardFile) -> str:
-    where = f"{file.revision}, {file.commit[:_DIGITS]}" if file.commit else where_read(file)
-    return f"{file.path} ({where}, sha256 {file.digest[:_DIGITS]}{_signature(file)})"
+    location = f"{file.revision}, {file.commit[:_DIGITS]}" if file.commit else where_read(file)
+    return f"{file.path} ({location}, sha256 {file.digest[:_DIGITS]}{_signature(file)})"
 
 
 def _signature(file: StandardFile) -> str:
-    """Who signed a file of approvals; of a signature that does not count, only that."""
-    found = file.signature
-    if found is None:
+    """Name the signer of an approvals file, or say why its signature was rejected."""
+    signature = file.signature
+    if signature is None:
         return ""
-    if found.counts:
-        return f", serial {found.serial}, signed by {found.who}"
-    why = "an older file" if found.replayed else "its age is not known" if found.age_unknown else found.state.label
-    return f", its signature does not count: {why}"
+    if signature.counts:
+        return f", serial {signature.serial}, signed by {signature.who}"
+    reason = (
+        "an older file"
+        if signature.replayed
+        else "its age is not known"
+        if signature.age_unknown
+        else signature.state.label
+    )
+    return f", its signature does not count: {reason}"
 
 
 def by_standards(result: RunResult) -> dict[str, list[str]]:
-    """The paths of the lock files by what they were held against, in their order."""
-    found: dict[str, list[str]] = {}
+    """Group lock file paths by the description of their policy and approvals."""
+    groups: dict[str, list[str]] = {}
     for file in result.files:
         if file.review is not None:
-            found.setdefault(standards_line(file.review.standards), []).append(file.path)
-    return found
+            groups.setdefault(standards_line(file.review.standards), []).append(file.path)
+    return groups
 
 
 def standards_lines(result: RunResult) -> Iterator[str]:
-    """One line for each distinct set of standards, with the files that it is of where there are several sets."""
-    found = by_standards(result)
-    for line, paths in found.items():
+    """Yield a line per set of policy and approvals, naming the lock files if the sets differ."""
+    groups = by_standards(result)
+    for line, paths in groups.items():
         more = f" and {len(paths) - 1} more" if len(paths) > 1 else ""
-        yield f"Held against{f' ({paths[0]}{more})' if len(found) > 1 else ''}: {line}"
+        yield f"Held against{f' ({paths[0]}{more})' if len(groups) > 1 else ''}: {line}"

@@ -1,4 +1,4 @@
-"""Hashes and the reasons of their verdicts as lines of plain text, together where the reasons are the same."""
+"""Format hashes and the reasons for their verdicts as plain text."""
 
 from __future__ import annotations
 
@@ -35,19 +35,18 @@ def by_reasons(
 
 
 def row_line(row: HashRow) -> str:
-    """One hash with its verdict and its place."""
+    """Format a hash with its verdict, line and platform."""
     return f"{GLYPHS[row.verdict]} {row.verdict} {row.hash} ({place_of(row)})"
 
 
 def place_of(row: HashRow) -> str:
-    """Where the hash stands, and which platform it is of."""
-    where = [f"line {row.line}"] if row.line is not None else []
+    parts = [f"line {row.line}"] if row.line is not None else []
     platform = row.label if row.label == NOT_A_PACKAGE else f"platform {row.label or 'unknown'}"
-    return ", ".join([*where, platform])
+    return ", ".join([*parts, platform])
 
 
 def reason_lines(reasons: Iterable[Reason]) -> Iterator[str]:
-    """The reasons in their order, each with its evidence below it."""
+    """Yield each reason, followed by its indented evidence."""
     for reason in reasons:
         yield f"{MARKS[reason.tone]} {reason.text}"
         yield from (f"    {evidence}" for evidence in reason.evidence)
@@ -63,7 +62,7 @@ def unchecked_lines(rows: list[HashRow]) -> Iterator[str]:
 
 
 def ranges(numbers: Iterable[int]) -> str:
-    """Numbers with runs joined, as in `3, 7-9`."""
+    """Collapse consecutive numbers, as in `3, 7-9`."""
     runs: list[list[int]] = []
     for number in numbers:
         if runs and number == runs[-1][-1] + 1:

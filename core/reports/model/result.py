@@ -1,4 +1,4 @@
-"""What one run over some lock files found, ready to be told: the value that every report is made from."""
+"""The result of a run, from which every report is built."""
 
 from __future__ import annotations
 
@@ -22,36 +22,35 @@ if TYPE_CHECKING:
 
 
 class FileProblem(Struct, frozen=True, kw_only=True):
-    """Something about a lock file itself, as it lies on disk."""
+    """A problem with a file itself, such as a syntax error."""
 
     code: ProblemCode
     severity: Severity
     message: str
     hint: str = ""
     line: int | None = None
-    """Line in the lock file, from 1; None where no line is to blame."""
+    """The 1-based line number, if there is one."""
 
 
 class FileResult(Struct, frozen=True, kw_only=True):
-    """One lock file: its review, or None with the problems that tell why it cannot be reviewed.
+    """A lock file's review, or the problems that prevented it.
 
-    Also a file, or a folder of files, that is no lock file and of which problems are all there is to tell.
+    Also used for other inputs, such as registry metadata, which have only problems.
     """
 
     path: str
     review: Review | None = None
     problems: tuple[FileProblem, ...] = ()
     checked: str = ""
-    """What of something that is no lock file was looked at, in a few words; empty for a lock file."""
+    """A short description of what was checked. Empty for lock files."""
 
     @property
     def unreadable(self) -> bool:
-        """Whether nothing can be said of it but why."""
         return self.review is None and not self.checked
 
     @property
     def exit_code(self) -> ExitCode:
-        """What this file alone would tell a script."""
+        """The exit code for this file alone."""
         if self.checked:
             return code_for(
                 objected=any(problem.severity is Severity.ERROR for problem in self.problems),
@@ -62,7 +61,7 @@ class FileResult(Struct, frozen=True, kw_only=True):
 
 
 class UsedSettings(Struct, frozen=True, kw_only=True):
-    """The user's settings, where they decided whom an audit asks, or for which platforms."""
+    """The user settings file that selected the sources or platforms."""
 
     file: UsedFile
     sources: bool = False
@@ -70,54 +69,53 @@ class UsedSettings(Struct, frozen=True, kw_only=True):
 
 
 class UsedConfiguration(Struct, frozen=True, kw_only=True):
-    """What of the CLI configuration a run went by."""
+    """The CLI configuration used for a run."""
 
     files: tuple[UsedFile, ...] = ()
-    """In the order in which they count; none is a configuration, too."""
+    """In order of precedence. May be empty."""
     replaced_hosts: tuple[str, ...] = ()
-    """Hosts in comparison form whose services a `host` block names, so that they are not asked for them."""
+    """Normalised hosts whose service discovery is overridden by a `host` block."""
     settings: UsedSettings | None = None
-    """None where they decided nothing."""
+    """None if user settings selected neither sources nor platforms."""
 
 
 class LeftOut(Struct, frozen=True, kw_only=True):
-    """What a search through folders did not look at, or could not tell."""
+    """A notice about paths that the directory search skipped or could not classify."""
 
     count: int
-    """How many files or links; 0 where it is about none in particular."""
+    """The number of files or symlinks, or 0 for a general notice."""
     message: str
 
 
 class RunResult(Struct, frozen=True, kw_only=True, dict=True):
-    """All lock files of a run, in the order in which they were given, and the sources that were asked."""
+    """The sources of a run and the result for each lock file, in input order."""
 
     sources: tuple[SourceRef, ...]
     files: tuple[FileResult, ...]
     configuration: UsedConfiguration | None = None
-    """None where none was looked for."""
+    """None if the CLI configuration was not loaded."""
     left_out: tuple[LeftOut, ...] = ()
     evidence: RecordedEvidence | None = None
-    """The evidence bundle that answered in the sources' place; None where they were asked."""
+    """The evidence bundle used instead of querying the sources, if any."""
     modules: ModuleReview | None = None
-    """The modules of the configurations; None where they were not to be checked."""
+    """None unless modules were checked."""
 
     @property
     def reviews(self) -> tuple[Review, ...]:
-        """Those of the files that could be read."""
         return tuple(file.review for file in self.files if file.review is not None)
 
     @property
     def exit_code(self) -> ExitCode:
-        """The worst of the files, and of the modules."""
-        of_modules = () if self.modules is None else (self.modules.exit_code,)
-        return worst((*(file.exit_code for file in self.files), *of_modules))
+        """The worst exit code among the files and modules."""
+        module_codes = () if self.modules is None else (self.modules.exit_code,)
+        return worst((*(file.exit_code for file in self.files), *module_codes))
 
     @cached_property
     def drift(self) -> tuple[Drift, ...]:
-        """How the files differ in what they lock, the loudest first. It objects to nothing."""
+        """Differences between the lock files, most significant first. They do not affect the exit code."""
         return loudest_drift_first(drift_of(review.lock_file for review in self.reviews))
 
     @cached_property
     def both_registries(self) -> tuple[BothRegistries, ...]:
-        """The providers that the files lock under both default registries. It objects to nothing, either."""
+        """Providers locked under both default registries. They do not affect the exit code."""
         return under_both_registries(review.lock_file for review in self.reviews)

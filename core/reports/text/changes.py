@@ -1,4 +1,4 @@
-"""What a lock file changes against its base, as lines of plain text."""
+"""Describe the base revision and the changes from it."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _DIGITS_OF_A_COMMIT: Final = 12
 
 
 def base_name(sides: Sequence[BaseSide]) -> str:
-    """The base in words: the revision, or both sides of a merge, in full and with the beginning of each commit's ID."""
+    """Name the base revision, or both sides of a merge, with the full ref and short commit ID."""
     return " and ".join(f"{side.name} ({_in_full(side)}{side.commit[:_DIGITS_OF_A_COMMIT]})" for side in sides)
 
 
@@ -39,7 +39,6 @@ def change_lines(review: Review) -> Iterator[str]:
 
 
 def unreadable_line(side: BaseSide) -> str:
-    """That an earlier state is no measure, since nobody could read it."""
     return f"the lock file cannot be read at {side.name}: nothing was compared with it"
 
 
@@ -60,7 +59,7 @@ def removed_lines(review: Review) -> Iterator[str]:
 
 
 def lines_of_changes(changes: Sequence[Change]) -> Iterator[str]:
-    """The changes of one provider, the heaviest first, each with its class and what to do."""
+    """Yield each change with its severity, kind and hint."""
     for change in changes:
         yield f"{change.severity}: {change.kind.label}: {change.message}"
         if change.hint:

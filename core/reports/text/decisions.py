@@ -1,4 +1,4 @@
-"""What was decided on the screen, in lines: the decisions that are not in the lock file yet."""
+"""List the decisions made in the TUI that are not saved yet."""
 
 from __future__ import annotations
 
@@ -9,6 +9,6 @@ from lockwarden.core.review.review import Review
 
 
 def decided(review: Review) -> Iterator[tuple[str, str, str]]:
-    """Each decision that the lock file lacks: the decision, the hash, and the provider with its version."""
+    """Yield `(decision, hash, provider and version)` for each unsaved decision."""
     for provider, row, decision in unwritten(review):
         yield str(decision), row.hash.text, f"{provider.address} {provider.entry.version}"

@@ -1,4 +1,4 @@
-"""Drift in lines: how the lock files of one run differ in what they lock."""
+"""Describe drift: differences between the lock files of one run."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Final
 from lockwarden.core.review.drift import BothRegistries, Drift, DriftForm, DriftKind
 
 _SHOWN: Final = 3
-"""Files that are named for each way; the JSON report names all."""
+"""Paths listed per variant. The JSON report lists all."""
 DRIFT_WORDS: Final = {
     DriftKind.CHECKSUMS: "other zh hashes for the same version",
     DriftKind.VERSION: "other versions",
@@ -18,17 +18,16 @@ DRIFT_WORDS: Final = {
 
 
 _MARKS: Final = {DriftKind.CHECKSUMS: ", other zh", DriftKind.NO_CHECKSUMS: ", no zh"}
-"""What the line of one way says of it that its version and the number of its hashes do not."""
 
 
 def drift_head(drift: Drift) -> str:
-    """What it is about, as in “acme/time: other versions”; h1 hashes are not worth a word beside anything else."""
-    words = [DRIFT_WORDS[kind] for kind in drift.kinds if kind is not DriftKind.PLATFORMS]
-    return f"{drift.address}: {' and '.join(words) or DRIFT_WORDS[DriftKind.PLATFORMS]}"
+    """Return a title such as "acme/time: different versions". Mention h1 hashes only if nothing else differs."""
+    labels = [DRIFT_WORDS[kind] for kind in drift.kinds if kind is not DriftKind.PLATFORMS]
+    return f"{drift.address}: {' and '.join(labels) or DRIFT_WORDS[DriftKind.PLATFORMS]}"
 
 
 def form_line(drift: Drift, form: DriftForm) -> str:
-    """One way in which a provider is locked, and where, as “1.2.3 with 4 hashes, other zh: a and 3 more files”."""
+    """Describe one variant of a provider's entry and the files that have it."""
     count = len(form.hashes)
     lacking = len(drift.lacking(form))
     lacks = f", lacks {lacking} that others have" if lacking else ""
@@ -37,20 +36,18 @@ def form_line(drift: Drift, form: DriftForm) -> str:
 
 
 def named_files(paths: Sequence[str]) -> str:
-    """The first of some files, and how many more there are."""
     rest = len(paths) - _SHOWN
     more = f" and {rest} more {'files' if rest > 1 else 'file'}" if rest > 0 else ""
     return f"{', '.join(paths[:_SHOWN])}{more}"
 
 
 def both_head(both: BothRegistries) -> str:
-    """That a provider is locked under both default registries."""
     first, *_ = (address for address, _ in both.places)
     return f"{first.namespace}/{first.type}: locked under both registries, which have packages and keys of their own"
 
 
 def both_lines(both: BothRegistries) -> Iterator[str]:
-    """Each registry with the files that lock the provider there."""
+    """Yield each address with the files that lock it."""
     yield from (f"{address}: {named_files(paths)}" for address, paths in both.places)
 
 

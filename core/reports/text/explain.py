@@ -1,4 +1,4 @@
-"""Everything that is known of one provider of a lock file, and how it led to the answer, as lines of plain text."""
+"""Format the evidence and reasoning for one provider (`check --explain`)."""
 
 from __future__ import annotations
 
@@ -22,10 +22,7 @@ from lockwarden.core.values.severity import Severity
 
 
 def explain(review: Review, address: ProviderAddress) -> Iterator[str]:
-    """The whole reasoning for one provider; whoever shows the lines reveals them.
-
-    Raises KeyError when the lock file does not have the provider, also where the base has it.
-    """
+    """Yield unescaped lines. Raises KeyError if the provider is not in the current lock file."""
     provider = review.provider(address)
     yield f"{provider.address} {provider.entry.version}: {in_words(provider.exit_code)}"
     parts = {
@@ -40,9 +37,9 @@ def explain(review: Review, address: ProviderAddress) -> Iterator[str]:
         "Exit code": _why(review, provider),
     }
     for title, lines in parts.items():
-        told = list(lines)
-        if told:
-            yield from ("", title, *(f"  {line}" for line in told))
+        body = list(lines)
+        if body:
+            yield from ("", title, *(f"  {line}" for line in body))
 
 
 def _entry(provider: ProviderReview) -> Iterator[str]:
@@ -64,14 +61,13 @@ def _changes(review: Review, provider: ProviderReview) -> Iterator[str]:
             yield unreadable_line(side)
             continue
         before = side.before(provider.address)
-        was = "not locked" if before is None else f"version {before.version}, {len(before.hash_set)} hashes"
-        yield f"{was} at {side.name}"
+        previous = "not locked" if before is None else f"version {before.version}, {len(before.hash_set)} hashes"
+        yield f"{previous} at {side.name}"
     if review.standards.compares:
         yield from lines_of_changes(provider.changes) if provider.changes else ("nothing changed",)
 
 
 def _policy(review: Review, provider: ProviderReview) -> Iterator[str]:
-    """The rules that speak of the provider."""
     policy = review.standards.policy
     for key in policy.keys_for(provider.address):
         yield f"{key.rule}: signed by {key.fingerprint}{f' ({key.owner})' if key.owner else ''}"
@@ -84,42 +80,42 @@ def _policy(review: Review, provider: ProviderReview) -> Iterator[str]:
 def _required(requirement: PolicyRequirement) -> Iterator[str]:
     if requirement.signed:
         yield "signatures"
-    for what, names in (
+    for label, names in (
         ("platforms", (str(platform) for platform in requirement.platforms)),
         ("schemes", requirement.schemes),
         ("a host among", requirement.hosts or ()),
         ("a namespace among", requirement.namespaces or ()),
     ):
         if listed := ", ".join(sorted(names)):
-            yield f"{what} {listed}"
+            yield f"{label} {listed}"
 
 
 def _sources(provider: ProviderReview) -> Iterator[str]:
     if provider.audit is None:
         yield "the audit has not ended"
         return
-    for answer in provider.audit.source_answers:
-        yield from finding_lines(answer)
-        for hash_list in answer.lists:
+    for result in provider.audit.source_answers:
+        yield from finding_lines(result)
+        for hash_list in result.lists:
             complete = "complete" if hash_list.complete else "not complete"
             signers = ", ".join(sorted(signer[-16:] for signer in hash_list.signers))
-            stands = f"signed by {signers}" if hash_list.authenticated else "not authenticated"
-            yield f"  list of {len(hash_list.hashes)} {hash_list.scheme} hashes, {complete}, {stands}"
+            authentication = f"signed by {signers}" if hash_list.authenticated else "not authenticated"
+            yield f"  list of {len(hash_list.hashes)} {hash_list.scheme} hashes, {complete}, {authentication}"
     if provider.audit.summary is not None:
         yield f"together: {provider.audit.summary.label}"
 
 
 def _keys(review: Review, provider: ProviderReview) -> Iterator[str]:
-    """Every key that was offered, what it signed, and who trusts it; then signatures of keys that nobody offered."""
+    """Describe each published key, its signatures and its trust, then signatures by unknown keys."""
     audits = [] if provider.audit is None else [provider.audit]
     for use in key_uses(audits):
         yield key_line(use.key)
         trust = key_trust(review.standards.policy, provider.address, use.key.fingerprint)
         yield f"  {trust_in_words(trust) or 'no policy names keys for this provider'}"
         for signing in use.signings:
-            made = f"covers {len(signing.hashes)} hashes" if signing.made_here else "did not sign it"
-            why = f" ({signing.detail})" if signing.detail else ""
-            yield f"  {signing.document} of {signing.source}: {signing.state.label}{why}, {made}"
+            coverage = f"covers {len(signing.hashes)} hashes" if signing.made_here else "did not sign it"
+            detail = f" ({signing.detail})" if signing.detail else ""
+            yield f"  {signing.document} of {signing.source}: {signing.state.label}{detail}, {coverage}"
     for issuer in unknown_issuers(audits):
         yield f"{issuer.document} of {issuer.source} names {', '.join(issuer.issuers)} as its signer, which nobody offers"
 
@@ -141,7 +137,7 @@ def _problems(provider: ProviderReview) -> Iterator[str]:
 
 
 def _why(review: Review, provider: ProviderReview) -> Iterator[str]:
-    """The exit code of this provider alone with what leads to it, and that of the lock file."""
+    """Yield the provider's exit code with its causes, then the lock file's exit code."""
     code = provider.exit_code
     yield f"of this provider alone {int(code)}: {in_words(code)}"
     for finding in provider_findings(provider):

@@ -1,4 +1,4 @@
-"""Every hash of a provider as a table of plain text, with the sources and keys that its audit saw above it."""
+"""List a provider's sources, keys and hashes for verbose reports."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def provider_table(review: Review, provider: ProviderReview) -> Iterator[str]:
 
 
 def finding_lines(answer: SourceAnswer) -> Iterator[str]:
-    """What a source answered, with the packages and the chains that led to them."""
+    """Describe a source's response, its packages and their OCI manifest chains."""
     yield _source_line(answer)
     yield from (f"  {line}" for line in _chain_lines(answer))
 

@@ -1,4 +1,4 @@
-"""Signing keys as plain text: who they claim to be, whether they are good today, and what they signed."""
+"""Format signing keys: their user IDs, validity and signatures."""
 
 from __future__ import annotations
 
@@ -18,21 +18,21 @@ def _untold(_use: KeyUse) -> Trust:
 
 
 def key_lines(uses: Iterable[KeyUse], trust: Callable[[KeyUse], Trust] = _untold) -> Iterator[str]:
-    """The lines about every key. User IDs are claims of whoever made the key; `trust` tells what the policy says."""
-    for place, use in enumerate(uses):
-        if place:
+    """Describe each key. User IDs are unverified claims. `trust` looks a key up in the policy."""
+    for index, use in enumerate(uses):
+        if index:
             yield ""
         key = use.key
         yield f"Key {fingerprint_groups(key.fingerprint)}"
         yield f"  ID {key.key_id}, {key.algorithm}, {_life(key)}, {key.state.label} now"
         yield from (f"  claims to be {user_id}" for user_id in key.user_ids)
-        if said := trust_in_words(trust(use)):
-            yield f"  {said}"
+        if trust_label := trust_in_words(trust(use)):
+            yield f"  {trust_label}"
         yield from (f"  {line}" for line in _signed(use))
 
 
 def unknown_issuer_lines(found: Iterable[UnknownIssuer]) -> Iterator[str]:
-    """Signatures whose maker is among none of the keys that were offered: the one beside the others."""
+    """Describe signatures whose issuer is not among the published keys."""
     for issuer in found:
         yield ""
         yield f"Unknown issuer: {issuer.document} of {issuer.address} {issuer.version} at {issuer.source}"
@@ -41,27 +41,25 @@ def unknown_issuer_lines(found: Iterable[UnknownIssuer]) -> Iterator[str]:
 
 
 def other_lines(found: Iterable[OtherSigning]) -> Iterator[str]:
-    """Signatures of other schemes than GPG, with what came of each."""
-    for each in found:
+    """Describe non-GPG signatures and their verification results."""
+    for signing in found:
         yield ""
-        seen = each.signature
-        yield f"{seen.scheme} signature for {each.address} {each.version} at {each.source}: {seen.state.label}"
-        yield f"  {signature_in_words(seen)}"
-        yield from (f"  {line}" for line in signature_evidence(seen))
-        yield f"  covers {len(each.hashes)} hashes{'' if seen.counts else ', and counts for none of them'}"
-        if seen.rule:
-            yield f"  {seen.rule} names the signer"
+        signature = signing.signature
+        yield f"{signature.scheme} signature for {signing.address} {signing.version} at {signing.source}: {signature.state.label}"
+        yield f"  {signature_in_words(signature)}"
+        yield from (f"  {line}" for line in signature_evidence(signature))
+        yield f"  covers {len(signing.hashes)} hashes{'' if signature.counts else ', and counts for none of them'}"
+        if signature.rule:
+            yield f"  {signature.rule} names the signer"
 
 
 def other_line(signing: OtherSigning) -> str:
-    """One of them on one line."""
-    seen = signing.signature
-    rule = f"; {seen.rule} names the signer" if seen.rule else ""
-    return f"{signature_in_words(seen)}; covers {len(signing.hashes)} hashes{rule}"
+    signature = signing.signature
+    rule = f"; {signature.rule} names the signer" if signature.rule else ""
+    return f"{signature_in_words(signature)}; covers {len(signing.hashes)} hashes{rule}"
 
 
 def key_line(key: KeySeen) -> str:
-    """One key on one line."""
     names = ", ".join(key.user_ids) or "no user ID"
     return f"{fingerprint_groups(key.fingerprint)}  {names}  {key.algorithm}, {_life(key)}, {key.state.label}"
 
@@ -79,12 +77,12 @@ def _signed(use: KeyUse) -> Iterator[str]:
     if not any(signing.made_here for signing in use.signings):
         yield "signed nothing that was looked at"
     for signing in use.signings:
-        what = f"{signing.address} {signing.version}: {signing.document} of {signing.source}"
+        document = f"{signing.address} {signing.version}: {signing.document} of {signing.source}"
         if not signing.made_here:
-            yield f"offered for {what}, but: {signing.state.label}"
+            yield f"offered for {document}, but: {signing.state.label}"
             continue
-        why = f", {signing.detail}" if signing.detail else ""
-        yield f"signed {what}, on {_day(signing.signed_at)}: {signing.state.label}{why}{_then(signing)}"
+        detail = f", {signing.detail}" if signing.detail else ""
+        yield f"signed {document}, on {_day(signing.signed_at)}: {signing.state.label}{detail}{_then(signing)}"
         yield f"  covers {len(signing.hashes)} hashes"
         if signing.signing_fingerprint != use.key.fingerprint:
             yield f"  made by the subkey {fingerprint_groups(signing.signing_fingerprint)}"

@@ -1,4 +1,4 @@
-"""Packages that were kept and that nobody gives out now, as lines of plain text; whoever shows them reveals them."""
+"""Describe previously seen packages that no source serves any more. Callers must escape the lines."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class DetailLine(NamedTuple):
 
 
 def rerelease_lines(rereleases: Iterable[Rerelease]) -> Iterator[str]:
-    """Each package: what it was, since when it is gone, who signed, and what differs; nothing for none."""
+    """Yield a section on the replaced packages, if there are any."""
     for number, rerelease in enumerate(rereleases):
         if number == 0:
             yield TITLE
@@ -31,12 +31,12 @@ def rerelease_lines(rereleases: Iterable[Rerelease]) -> Iterator[str]:
 
 def describe_rerelease(found: Rerelease) -> Iterator[DetailLine]:
     """Yield the history of one replaced package and its differences from the current one."""
-    kept = "was seen" if found.diff is None and not found.given_out and found.sightings else "is kept"
-    yield DetailLine(f"{found.old} {kept}; locked are {', '.join(map(str, found.locked))}")
+    state = "was seen" if found.diff is None and not found.given_out and found.sightings else "is kept"
+    yield DetailLine(f"{found.old} {state}; locked are {', '.join(map(str, found.locked))}")
     yield DetailLine(when_words(found), Severity.WARNING)
-    for giver, on in found.given_out:
-        yield DetailLine(f"  seen at {giver or 'some place'}, last on {on:%Y-%m-%d}")
-    yield from (DetailLine(f"  {_sighting_words(each)}") for each in found.sightings)
+    for source, last_seen in found.given_out:
+        yield DetailLine(f"  seen at {source or 'some place'}, last on {last_seen:%Y-%m-%d}")
+    yield from (DetailLine(f"  {_sighting_words(sighting)}") for sighting in found.sightings)
     yield DetailLine(f"  {signers_words(found)}")
     if found.relation is None or found.diff is None:
         yield DetailLine(f"? what is other today is not known: {found.why_not}", Severity.WARNING)
@@ -52,8 +52,8 @@ def describe_rerelease(found: Rerelease) -> Iterator[DetailLine]:
 
 
 def when_words(found: Rerelease) -> str:
-    """Whether it was this version's, and since when it is not, as far as earlier runs have seen."""
-    if found.had_until is None and any(each.of_this_version for each in found.sightings):
+    """Say whether and until when earlier runs saw the package in this release."""
+    if found.had_until is None and any(sighting.of_this_version for sighting in found.sightings):
         return "▲ it was this version's, as the metadata of a registry had it"
     if found.had_until is None:
         return "? no earlier run saw that it was this version's: it may be another release's"
@@ -64,22 +64,23 @@ def when_words(found: Rerelease) -> str:
 
 def _sighting_words(sighting: Sighting) -> str:
     instead = f": {sighting.instead}" if sighting.instead is not None else ""
-    came = {
+    outcome = {
         Came.IT: "got it from",
         Came.OTHER_BYTES: "got other bytes from",
         Came.NOTHING: "found nothing at",
     }[sighting.came]
-    return f"a backfill {came} {sighting.place} on {sighting.on:%Y-%m-%d}{instead}"
+    return f"a backfill {outcome} {sighting.place} on {sighting.on:%Y-%m-%d}{instead}"
 
 
 def signers_words(found: Rerelease) -> str:
-    """Who signed then and now."""
-    now = ", ".join(sorted(found.signers_now)) or "nobody"
-    then = next((state.signers for state in reversed(found.states) if state.had_the_old and state.signers), frozenset())
+    current = ", ".join(sorted(found.signers_now)) or "nobody"
+    previous = next(
+        (state.signers for state in reversed(found.states) if state.had_the_old and state.signers), frozenset()
+    )
     match found.same_key:
         case SameKey.SAME:
-            return f"signed by {found.same_key.label} as then: {now}"
+            return f"signed by {found.same_key.label} as then: {current}"
         case SameKey.OTHER:
-            return f"signed by {found.same_key.label} than then: {now} today, {', '.join(sorted(then))} then"
+            return f"signed by {found.same_key.label} than then: {current} today, {', '.join(sorted(previous))} then"
         case _:
-            return f"signed by {now} today; who signed then is not known"
+            return f"signed by {current} today; who signed then is not known"
