@@ -29,7 +29,7 @@ def exported(result: RunResult, path: PurePath) -> bytes:
             text = review_page(result, version=__version__)
         case other:
             raise InputError(
-                f"a review is not exported as “{other or path.name}”",
-                hint=f"let the name end with {', '.join(ENDINGS)}",
+                f"unsupported export format “{other or path.name}”",
+                hint=f"use one of these file extensions: {', '.join(ENDINGS)}",
             )
     return text.encode("utf-8", "backslashreplace")

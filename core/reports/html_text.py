@@ -59,7 +59,7 @@ def together(*parts: Html) -> Html:
 def verbatim(name: str, text: str) -> Html:
     """Wrap trusted text in `style` or `script` without escaping. Raises ValueError if it has the closing tag."""
     if f"</{name}" in text.lower():
-        raise ValueError(f"the text would end its {name}")
+        raise ValueError(f"text contains a closing {name} tag")
     return Html(f"<{name}>{text}</{name}>")
 
 

@@ -102,7 +102,7 @@ def _suite(root: ET.Element, file: FileResult, told: FindingsOnce, used: UsedCon
     if file.review is None and file.checked:
         ET.SubElement(suite, "system-out").text = reveal(headline(file))
     if file.review is not None:
-        policy = f"held against: {standards_line(file.review.standards)}"
+        policy = f"checked with: {standards_line(file.review.standards)}"
         ET.SubElement(suite, "system-out").text = f"{reveal(headline(file))}\n{reveal(policy)}"
 
 
@@ -121,7 +121,7 @@ def _module_suites(root: ET.Element, review: ModuleReview) -> None:
             attributes = {"classname": reveal(classname), "name": reveal(f"module {case}" if case else MODULES_CASE)}
             _write(ET.SubElement(suite, "testcase", attributes), _Case(name=case, findings=findings), max_length)
         _count(suite, suite.iter("testcase"))
-        lock_lines = [f"held against: module lock {lock_line(lock)}" for lock in review.locks]
+        lock_lines = [f"checked with: module lock {lock_line(lock)}" for lock in review.locks]
         ET.SubElement(suite, "system-out").text = "\n".join(map(reveal, [*([summary] if summary else []), *lock_lines]))
 
 
@@ -171,8 +171,8 @@ def _grouped(file: FileResult, told: FindingsOnce) -> tuple[list[Finding], _ByPr
 
 def _pointer(problem: Problem) -> Finding:
     """Build a finding that points to a shared failure reported in another case."""
-    source = f" of {problem.source}" if problem.source else ""
-    message = f"it waits for the answer{source}: see “{FILE_CASE}” of the first file that met the failure"
+    source = f" from {problem.source}" if problem.source else ""
+    message = f"no result{source}. See the test case “{FILE_CASE}” of the first affected file"
     return Finding(code=ProblemCode.INCOMPLETE, severity=Severity.WARNING, message=message)
 
 

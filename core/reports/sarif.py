@@ -199,9 +199,8 @@ def _bounded(told: Sequence[Located]) -> Sequence[Located]:
     notice = Finding(
         code=ProblemCode.MORE_RESULTS,
         severity=omitted[0].finding.severity,
-        message=f"{len(omitted)} more results are left out here, the loudest of them with the severity"
-        f" “{omitted[0].finding.severity}”",
-        lines=("→ “lockwarden check --format json” has all of them",),
+        message=f"{len(omitted)} more results omitted (highest severity: {omitted[0].finding.severity})",
+        lines=("→ run `lockwarden check --format json` for all results",),
     )
     return (*included, LocatedModuleFinding(path=omitted[0].path, finding=notice))
 
@@ -254,7 +253,7 @@ def _invocation(result: RunResult) -> Json:
 def _not_looked_into(result: RunResult) -> Iterator[str]:
     for listing in () if result.modules is None else result.modules.listings:
         if listing.not_installed:
-            yield f"modules of {listing.path}: {listing.not_installed} not installed, and not looked into"
+            yield f"modules of {listing.path}: {listing.not_installed} not installed (nested calls not checked)"
 
 
 def _properties(used: UsedConfiguration) -> Json:
@@ -271,7 +270,7 @@ def _notifications(files: Iterable[FileResult]) -> list[Json]:
     notifications = [*_of_files(files)]
     included = notifications[:MAX_NOTIFICATIONS]
     if more := len(notifications) - len(included):
-        included.append({"level": "warning", "message": message_json(f"{more} more notifications are left out here")})
+        included.append({"level": "warning", "message": message_json(f"{more} more notifications omitted")})
     return included
 
 
@@ -285,7 +284,7 @@ def _of_files(files: Iterable[FileResult]) -> Iterator[Json]:
             continue
         for provider in () if file.review is None else file.review.providers:
             if provider.waiting:
-                yield _notification("warning", f"{release_of(provider)}: the audit has not ended", [file.path])
+                yield _notification("warning", f"{release_of(provider)}: the audit has not finished", [file.path])
             requests += [(request, (file, provider)) for request in unanswered(provider, told=())]
     for request, affected in group_by_key(requests, lambda request: request.key).items():
         releases = tuple(dict.fromkeys(release_of(provider) for _, provider in affected))

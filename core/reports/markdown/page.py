@@ -75,8 +75,8 @@ class MarkdownPage:
         lines = [line for section in self._sections for line in section.lines]
         if omitted:
             counts = ", ".join(f"{number} {name}" for name, number in omitted.items())
-            notice = f"{sum(omitted.values())} more entries do not fit here ({counts})"
-            lines += ["", f"{notice}; “lockwarden check” lists all of them."]
+            notice = f"{sum(omitted.values())} entries omitted ({counts})"
+            lines += ["", f"{notice}. Use `--format text` for the full report."]
         return "".join(f"{line}\n" for line in lines)
 
 
@@ -94,7 +94,7 @@ def _fill(section: _Section, left: int) -> int:
         lines += item
         shown += 1
     omitted = section.count - shown
-    notice = ["", f"… and {omitted} more, which do not fit here"] if omitted else []
+    notice = ["", f"… and {omitted} more"] if omitted else []
     section.lines = [*section.head, *lines, *notice, *section.tail]
     return omitted
 

@@ -34,7 +34,7 @@ def file_words(file: UsedFile) -> str:
 
 
 def replaced_words(used: UsedConfiguration) -> str:
-    return f"host blocks replace the services of {', '.join(used.replaced_hosts)}"
+    return f"`host` blocks override service discovery for {', '.join(used.replaced_hosts)}"
 
 
 def settings_words(settings: UsedSettings) -> str:
@@ -42,7 +42,7 @@ def settings_words(settings: UsedSettings) -> str:
     names = " and ".join(
         name for name, applied in (("sources", settings.sources), ("platforms", settings.platforms)) if applied
     )
-    return f"the {names} are those of the user's settings, {file_words(settings.file)}"
+    return f"{names} from user settings {file_words(settings.file)}"
 
 
 class ConfigurationFileJson(Struct, frozen=True, kw_only=True):

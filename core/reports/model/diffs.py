@@ -75,7 +75,7 @@ def _lines(data: bytes) -> list[str]:
         lines.append(_text(data[start : match.start()]) + {b"\n": "", b"\r\n": "␍␊", b"\r": "␍"}[match.group()])
         start = match.end()
     if start < len(data):
-        lines.append(_text(data[start:]) + " (no line end)")
+        lines.append(_text(data[start:]) + " (no newline at end of file)")
     return lines
 
 

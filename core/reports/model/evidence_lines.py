@@ -10,16 +10,16 @@ from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.model.json_values import Time, time_json
 
 _DIGITS = 12
-_PROVEN = "GPG signatures were verified again, and all else is as its maker recorded it"
-_UNPROVEN = "and only good signatures of keys that the policy pins count"
+_PROVEN = "GPG signatures were re-verified, and everything else is taken from the bundle as recorded"
+_UNPROVEN = "Only valid signatures by keys pinned in the policy are accepted"
 
 
 def evidence_words(recorded: RecordedEvidence) -> str:
     """Describe the bundle. The result contains unescaped names and versions."""
     signer = f"signed by {recorded.signer}, {recorded.fingerprint}" if recorded.vouched else recorded.doubt
     return (
-        f"recorded on {recorded.when}, by lockwarden {recorded.tool}, sha256 {recorded.digest[:_DIGITS]}, {signer}; nobody"
-        f" was asked, {_PROVEN if recorded.vouched else _UNPROVEN}"
+        f"recorded on {recorded.when}, by lockwarden {recorded.tool}, sha256 {recorded.digest[:_DIGITS]}, "
+        f"{signer}. No source was queried. {_PROVEN if recorded.vouched else _UNPROVEN}"
     )
 
 

@@ -152,7 +152,7 @@ def file_findings(file: FileResult) -> Iterator[Finding]:
         return
     yield from map(_of_problem, file.review.problems)
     for entry in file.review.removed:
-        message = f"{entry.address} {entry.version} is not locked any more"
+        message = f"{entry.address} {entry.version} was removed from the lock file"
         yield Finding(
             code=ProblemCode.PROVIDER_REMOVED, severity=Severity.NOTE, message=message, subject=str(entry.address)
         )
@@ -248,11 +248,11 @@ def _incomplete(provider: ProviderReview) -> Iterator[Finding]:
     )
     if not provider.incomplete or (already_reported and not requests):
         return
-    first = requests[0] if requests else "the audit has not ended" if provider.waiting else "see the problems"
+    first = requests[0] if requests else "the audit has not finished" if provider.waiting else "a source failed"
     yield Finding(
         code=ProblemCode.INCOMPLETE,
         severity=Severity.WARNING,
-        message=f"not everything was asked or answered: {first}",
+        message=f"verification is incomplete: {first}",
         lines=tuple(f"? {request}" for request in requests),
         line=provider.entry.line,
     )

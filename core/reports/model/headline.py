@@ -132,5 +132,5 @@ def counts_in_words(review: Review) -> str:
     problems += [*shared, *review.problems]
     counts += _problem_counts(problems)
     if not review.providers:
-        counts.append("it locks no provider")
+        counts.append("no providers locked")
     return ", ".join(counts)

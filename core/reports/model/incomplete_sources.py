@@ -41,7 +41,7 @@ def _of_source(answer: SourceAnswer, told: Collection[Cause]) -> Iterator[OpenRe
     for result in results:
         if result.outcome in _SILENT and result.cause not in told:
             platform = result.platform if isinstance(result, PackageFacts) else None
-            name = source if platform is None else f"{source}, package of {platform}"
+            name = source if platform is None else f"{source}, {platform} package"
             detail = f": {result.detail}" if result.detail else ""
             yield OpenRequest(
                 (source, platform, result.outcome, result.cause), f"{name}: {result.outcome.label}{detail}"

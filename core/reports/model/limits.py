@@ -113,5 +113,5 @@ def bounded_text(lines: Iterable[str], limit: int) -> str:
         else:
             included.append(f"{line}\n")
     if omitted:
-        included.append(f"… {omitted} more lines are left out: a report has at most {limit // 1_000_000} MB\n")
+        included.append(f"… {omitted} more lines omitted (reports are limited to {limit // 1_000_000} MB)\n")
     return "".join(included)

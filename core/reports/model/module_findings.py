@@ -130,7 +130,7 @@ def summarize_listing(listing: ModuleListing) -> str:
     total = len(listing.calls)
     parts.append(f"{total} module call{'s'[: total != 1]}")
     if listing.not_installed:
-        parts.append(f"{listing.not_installed} not installed, and not looked into")
+        parts.append(f"{listing.not_installed} not installed (nested calls not checked)")
     first = findings[0] if findings and findings[0].finding.severity is not Severity.NOTE else None
     top_finding = [] if first is None else [f"{first.finding.name}{f' in {first.name}' if first.name else ''}"]
     return ": ".join([*top_finding, ", ".join(parts)])
@@ -139,5 +139,5 @@ def summarize_listing(listing: ModuleListing) -> str:
 def lock_line(lock: LockReview) -> str:
     """Format the path, revision and digest of a module lock file."""
     revision = f"{lock.revision}, {lock.commit[:_DIGITS]}" if lock.revision else "working tree"
-    digest = f"sha256 {lock.digest[:_DIGITS]}" if lock.digest else "there is none"
+    digest = f"sha256 {lock.digest[:_DIGITS]}" if lock.digest else "not found"
     return f"{shortened(lock.path, 200)} ({revision}, {digest})"

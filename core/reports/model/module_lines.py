@@ -40,7 +40,7 @@ def module_lines(listings: Sequence[ModuleListing]) -> Iterator[str]:
             yield from _call_lines(call)
         if listing.not_installed:
             init, count = f"{listing.client.command} init", listing.not_installed
-            yield f"  Not installed: {count}. The calls inside of them are not listed; {init} fetches them"
+            yield f"  Not installed: {count}. Run `{init}` to include their nested module calls."
 
 
 def explained_calls(listings: Sequence[ModuleListing], key: str) -> Iterator[str]:
@@ -78,7 +78,7 @@ def _call_lines(listed: ListedCall) -> Iterator[str]:
         files = f", {entry.h1} of {len(entry.files)} file{'s'[: len(entry.files) != 1]}" if entry.files else ""
         yield f"      locked{revision}{files}, by {shortened(entry.by, _LONGEST)} on {entry.at:%Y-%m-%d}"
     if listed.comparison is not None and listed.comparison.state is CopyState.EQUAL:
-        yield f"      what is installed is its package, file by file: {listed.comparison.installed}"
+        yield f"      installed files match the upstream package: {listed.comparison.installed}"
     for finding in findings_of(listed):
         glyph = SIGNS[finding.severity]
         yield f"      {glyph} {finding.message}"
@@ -87,7 +87,7 @@ def _call_lines(listed: ListedCall) -> Iterator[str]:
 
 def _resolved_lines(resolved: Resolved) -> Iterator[str]:
     package = f", package {resolved.package}" if resolved.package else ""
-    yield f"      today {resolved.revision}{package}: {shortened(resolved.how, _LONGEST)}"
+    yield f"      resolves to {resolved.revision}{package}: {shortened(resolved.how, _LONGEST)}"
     if resolved.pinned:
         yield f"        pinned: {redacted_source(resolved.pinned)}"
 

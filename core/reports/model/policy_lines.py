@@ -30,7 +30,7 @@ def standards_line(standards: Standards) -> str:
     ]
     proposed = [file for file in (*standards.policy_files, *standards.approval_files) if file.proposed]
     if proposed:
-        parts.append(f"proposed, and not counted: {', '.join(map(_file, proposed))}")
+        parts.append(f"proposed but not applied: {', '.join(map(_file, proposed))}")
     return "; ".join(parts)
 
 
@@ -57,13 +57,9 @@ def _signature(file: StandardFile) -> str:
     if signature.counts:
         return f", serial {signature.serial}, signed by {signature.who}"
     reason = (
-        "an older file"
-        if signature.replayed
-        else "its age is not known"
-        if signature.age_unknown
-        else signature.state.label
+        "superseded file" if signature.replayed else "unknown age" if signature.age_unknown else signature.state.label
     )
-    return f", its signature does not count: {reason}"
+    return f", signature not accepted: {reason}"
 
 
 def by_standards(result: RunResult) -> dict[str, list[str]]:
@@ -80,4 +76,4 @@ def standards_lines(result: RunResult) -> Iterator[str]:
     groups = by_standards(result)
     for line, paths in groups.items():
         more = f" and {len(paths) - 1} more" if len(paths) > 1 else ""
-        yield f"Held against{f' ({paths[0]}{more})' if len(groups) > 1 else ''}: {line}"
+        yield f"Checked with{f' ({paths[0]}{more})' if len(groups) > 1 else ''}: {line}"

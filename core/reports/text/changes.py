@@ -39,7 +39,7 @@ def change_lines(review: Review) -> Iterator[str]:
 
 
 def unreadable_line(side: BaseSide) -> str:
-    return f"the lock file cannot be read at {side.name}: nothing was compared with it"
+    return f"the lock file at {side.name} is unreadable, so it was not compared"
 
 
 def file_change_lines(sides: Sequence[BaseSide]) -> Iterator[str]:

@@ -10,14 +10,14 @@ from lockwarden.core.review.drift import BothRegistries, Drift, DriftForm, Drift
 _SHOWN: Final = 3
 """Paths listed per variant. The JSON report lists all."""
 DRIFT_WORDS: Final = {
-    DriftKind.CHECKSUMS: "other zh hashes for the same version",
-    DriftKind.VERSION: "other versions",
-    DriftKind.NO_CHECKSUMS: "no zh hashes, where others have them",
-    DriftKind.PLATFORMS: "other h1 hashes, as of other platforms",
+    DriftKind.CHECKSUMS: "different zh hashes for the same version",
+    DriftKind.VERSION: "different versions",
+    DriftKind.NO_CHECKSUMS: "zh hashes missing from some files",
+    DriftKind.PLATFORMS: "different h1 hashes, possibly for different platforms",
 }
 
 
-_MARKS: Final = {DriftKind.CHECKSUMS: ", other zh", DriftKind.NO_CHECKSUMS: ", no zh"}
+_MARKS: Final = {DriftKind.CHECKSUMS: ", different zh", DriftKind.NO_CHECKSUMS: ", no zh"}
 
 
 def drift_head(drift: Drift) -> str:
@@ -30,7 +30,7 @@ def form_line(drift: Drift, form: DriftForm) -> str:
     """Describe one variant of a provider's entry and the files that have it."""
     count = len(form.hashes)
     lacking = len(drift.lacking(form))
-    lacks = f", lacks {lacking} that others have" if lacking else ""
+    lacks = f", {lacking} missing" if lacking else ""
     marks = "".join(_MARKS.get(kind, "") for kind in form.kinds)
     return f"{form.version} with {count} {'hash' if count == 1 else 'hashes'}{marks}{lacks}: {named_files(form.paths)}"
 
@@ -43,7 +43,7 @@ def named_files(paths: Sequence[str]) -> str:
 
 def both_head(both: BothRegistries) -> str:
     first, *_ = (address for address, _ in both.places)
-    return f"{first.namespace}/{first.type}: locked under both registries, which have packages and keys of their own"
+    return f"{first.namespace}/{first.type}: locked under both registries, which serve different packages and keys"
 
 
 def both_lines(both: BothRegistries) -> Iterator[str]:

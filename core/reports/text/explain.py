@@ -27,13 +27,13 @@ def explain(review: Review, address: ProviderAddress) -> Iterator[str]:
     yield f"{provider.address} {provider.entry.version}: {in_words(provider.exit_code)}"
     parts = {
         "Entry": _entry(provider),
-        f"Change against {base_name(review.standards.sides)}": _changes(review, provider),
+        f"Changes from {base_name(review.standards.sides)}": _changes(review, provider),
         "Policy": _policy(review, provider),
         "Sources": _sources(provider),
         "Keys": _keys(review, provider),
         "Hashes": _hashes(review, provider),
         "Problems": _problems(provider),
-        "Would a client install it": coverage_lines(review, provider),
+        "Installation": coverage_lines(review, provider),
         "Exit code": _why(review, provider),
     }
     for title, lines in parts.items():
@@ -49,7 +49,7 @@ def _entry(provider: ProviderReview) -> Iterator[str]:
     counts = ", ".join(f"{number} {scheme}" for scheme, number in sorted(schemes.items()))
     yield f"{len(entry.hash_set)} hashes{f': {counts}' if counts else ''}"
     if not entry.protects:
-        yield "none of them is of a scheme that the clients know, so every client accepts any package"
+        yield "no hash uses a known scheme, so `init` accepts any package"
 
 
 def _changes(review: Review, provider: ProviderReview) -> Iterator[str]:
@@ -92,7 +92,7 @@ def _required(requirement: PolicyRequirement) -> Iterator[str]:
 
 def _sources(provider: ProviderReview) -> Iterator[str]:
     if provider.audit is None:
-        yield "the audit has not ended"
+        yield "the audit has not finished"
         return
     for result in provider.audit.source_answers:
         yield from finding_lines(result)
@@ -102,7 +102,7 @@ def _sources(provider: ProviderReview) -> Iterator[str]:
             authentication = f"signed by {signers}" if hash_list.authenticated else "not authenticated"
             yield f"  list of {len(hash_list.hashes)} {hash_list.scheme} hashes, {complete}, {authentication}"
     if provider.audit.summary is not None:
-        yield f"together: {provider.audit.summary.label}"
+        yield f"overall: {provider.audit.summary.label}"
 
 
 def _keys(review: Review, provider: ProviderReview) -> Iterator[str]:
@@ -111,13 +111,13 @@ def _keys(review: Review, provider: ProviderReview) -> Iterator[str]:
     for use in key_uses(audits):
         yield key_line(use.key)
         trust = key_trust(review.standards.policy, provider.address, use.key.fingerprint)
-        yield f"  {trust_in_words(trust) or 'no policy names keys for this provider'}"
+        yield f"  {trust_in_words(trust) or 'no keys are pinned for this provider'}"
         for signing in use.signings:
             coverage = f"covers {len(signing.hashes)} hashes" if signing.made_here else "did not sign it"
             detail = f" ({signing.detail})" if signing.detail else ""
             yield f"  {signing.document} of {signing.source}: {signing.state.label}{detail}, {coverage}"
     for issuer in unknown_issuers(audits):
-        yield f"{issuer.document} of {issuer.source} names {', '.join(issuer.issuers)} as its signer, which nobody offers"
+        yield (f"{issuer.document} from {issuer.source} claims to be signed by unknown key {', '.join(issuer.issuers)}")
 
 
 def _hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
@@ -139,7 +139,7 @@ def _problems(provider: ProviderReview) -> Iterator[str]:
 def _why(review: Review, provider: ProviderReview) -> Iterator[str]:
     """Yield the provider's exit code with its causes, then the lock file's exit code."""
     code = provider.exit_code
-    yield f"of this provider alone {int(code)}: {in_words(code)}"
+    yield f"{int(code)} for this provider: {in_words(code)}"
     for finding in provider_findings(provider):
         if finding.severity is Severity.ERROR:
             yield f"  ✗ {finding.name}: {finding.message}"
@@ -147,5 +147,5 @@ def _why(review: Review, provider: ProviderReview) -> Iterator[str]:
             yield f"  ? {finding.name}: {finding.message}"
     if provider.approved:
         count = provider.approved
-        yield f"  ✓ {count} unexplained {'hashes are' if count > 1 else 'hash is'} approved on record"
-    yield f"of the whole lock file {int(review.exit_code)}: {in_words(review.exit_code)}"
+        yield f"  ✓ {count} unexplained {'hashes are' if count > 1 else 'hash is'} approved"
+    yield f"{int(review.exit_code)} for the lock file: {in_words(review.exit_code)}"

@@ -25,7 +25,7 @@ def key_lines(uses: Iterable[KeyUse], trust: Callable[[KeyUse], Trust] = _untold
         key = use.key
         yield f"Key {fingerprint_groups(key.fingerprint)}"
         yield f"  ID {key.key_id}, {key.algorithm}, {_life(key)}, {key.state.label} now"
-        yield from (f"  claims to be {user_id}" for user_id in key.user_ids)
+        yield from (f"  user ID (unverified): {user_id}" for user_id in key.user_ids)
         if trust_label := trust_in_words(trust(use)):
             yield f"  {trust_label}"
         yield from (f"  {line}" for line in _signed(use))
@@ -37,7 +37,7 @@ def unknown_issuer_lines(found: Iterable[UnknownIssuer]) -> Iterator[str]:
         yield ""
         yield f"Unknown issuer: {issuer.document} of {issuer.address} {issuer.version} at {issuer.source}"
         yield from (f"  signed by {fingerprint_groups(issuer)}" for issuer in issuer.issuers)
-        yield from (f"  offered is {fingerprint_groups(offered)}" for offered in issuer.offered)
+        yield from (f"  published key: {fingerprint_groups(offered)}" for offered in issuer.offered)
 
 
 def other_lines(found: Iterable[OtherSigning]) -> Iterator[str]:
@@ -48,14 +48,14 @@ def other_lines(found: Iterable[OtherSigning]) -> Iterator[str]:
         yield f"{signature.scheme} signature for {signing.address} {signing.version} at {signing.source}: {signature.state.label}"
         yield f"  {signature_in_words(signature)}"
         yield from (f"  {line}" for line in signature_evidence(signature))
-        yield f"  covers {len(signing.hashes)} hashes{'' if signature.counts else ', and counts for none of them'}"
+        yield f"  covers {len(signing.hashes)} hashes{'' if signature.counts else ', but is not accepted'}"
         if signature.rule:
-            yield f"  {signature.rule} names the signer"
+            yield f"  {signature.rule} trusts the signer"
 
 
 def other_line(signing: OtherSigning) -> str:
     signature = signing.signature
-    rule = f"; {signature.rule} names the signer" if signature.rule else ""
+    rule = f"; {signature.rule} trusts the signer" if signature.rule else ""
     return f"{signature_in_words(signature)}; covers {len(signing.hashes)} hashes{rule}"
 
 
@@ -75,18 +75,18 @@ def _day(time: datetime | None) -> str:
 
 def _signed(use: KeyUse) -> Iterator[str]:
     if not any(signing.made_here for signing in use.signings):
-        yield "signed nothing that was looked at"
+        yield "signed none of the checked releases"
     for signing in use.signings:
         document = f"{signing.address} {signing.version}: {signing.document} of {signing.source}"
         if not signing.made_here:
-            yield f"offered for {document}, but: {signing.state.label}"
+            yield f"published for {document} ({signing.state.label})"
             continue
         detail = f", {signing.detail}" if signing.detail else ""
         yield f"signed {document}, on {_day(signing.signed_at)}: {signing.state.label}{detail}{_then(signing)}"
         yield f"  covers {len(signing.hashes)} hashes"
         if signing.signing_fingerprint != use.key.fingerprint:
-            yield f"  made by the subkey {fingerprint_groups(signing.signing_fingerprint)}"
+            yield f"  using subkey {fingerprint_groups(signing.signing_fingerprint)}"
 
 
 def _then(signing: SignedByKey) -> str:
-    return ", valid when it signed" if signing.valid_when_signed else ", not valid when it signed"
+    return ", key valid at signing time" if signing.valid_when_signed else ", key not valid at signing time"

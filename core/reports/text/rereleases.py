@@ -10,7 +10,7 @@ from lockwarden.core.review.rereleases.download_records import Came, Sighting
 from lockwarden.core.review.rereleases.model import PackageRelation, Rerelease, SameKey
 from lockwarden.core.values.severity import Severity
 
-TITLE = "Kept packages of hashes that nothing vouches for"
+TITLE = "Previously seen packages that match unconfirmed hashes"
 
 
 class DetailLine(NamedTuple):
@@ -31,21 +31,21 @@ def rerelease_lines(rereleases: Iterable[Rerelease]) -> Iterator[str]:
 
 def describe_rerelease(found: Rerelease) -> Iterator[DetailLine]:
     """Yield the history of one replaced package and its differences from the current one."""
-    state = "was seen" if found.diff is None and not found.given_out and found.sightings else "is kept"
-    yield DetailLine(f"{found.old} {state}; locked are {', '.join(map(str, found.locked))}")
+    state = "was seen" if found.diff is None and not found.given_out and found.sightings else "is cached"
+    yield DetailLine(f"{found.old} {state}. Locked hashes: {', '.join(map(str, found.locked))}")
     yield DetailLine(when_words(found), Severity.WARNING)
     for source, last_seen in found.given_out:
-        yield DetailLine(f"  seen at {source or 'some place'}, last on {last_seen:%Y-%m-%d}")
+        yield DetailLine(f"  seen at {source or 'an unknown source'}, last on {last_seen:%Y-%m-%d}")
     yield from (DetailLine(f"  {_sighting_words(sighting)}") for sighting in found.sightings)
     yield DetailLine(f"  {signers_words(found)}")
     if found.relation is None or found.diff is None:
-        yield DetailLine(f"? what is other today is not known: {found.why_not}", Severity.WARNING)
+        yield DetailLine(f"? cannot compare with the current package: {found.why_not}", Severity.WARNING)
         return
     mark, severity = (
         ("▲", Severity.WARNING) if found.relation is PackageRelation.SAME_CONTENT else ("✗", Severity.ERROR)
     )
     yield DetailLine(
-        f"{mark} {found.relation.label}, beside the {found.platform} package of today, which is the most like it",
+        f"{mark} {found.relation.label}, compared with the closest current package ({found.platform})",
         severity,
     )
     yield from map(DetailLine, package_lines(found.diff))
@@ -54,33 +54,33 @@ def describe_rerelease(found: Rerelease) -> Iterator[DetailLine]:
 def when_words(found: Rerelease) -> str:
     """Say whether and until when earlier runs saw the package in this release."""
     if found.had_until is None and any(sighting.of_this_version for sighting in found.sightings):
-        return "▲ it was this version's, as the metadata of a registry had it"
+        return "▲ registry metadata listed this package for this version"
     if found.had_until is None:
-        return "? no earlier run saw that it was this version's: it may be another release's"
+        return "? no earlier run saw this package in this version, so it may belong to another release"
     host = found.address.hostname.display
-    gone = f", and first without it on {found.gone_since:%Y-%m-%d}" if found.gone_since else ""
-    return f"▲ the release was made anew: {host} had it when it was asked on {found.had_until:%Y-%m-%d}{gone}"
+    gone = f", but not on {found.gone_since:%Y-%m-%d}" if found.gone_since else ""
+    return f"▲ the release was republished: {host} had this package on {found.had_until:%Y-%m-%d}{gone}"
 
 
 def _sighting_words(sighting: Sighting) -> str:
     instead = f": {sighting.instead}" if sighting.instead is not None else ""
     outcome = {
-        Came.IT: "got it from",
-        Came.OTHER_BYTES: "got other bytes from",
+        Came.IT: "downloaded this package from",
+        Came.OTHER_BYTES: "downloaded a different package from",
         Came.NOTHING: "found nothing at",
     }[sighting.came]
     return f"a backfill {outcome} {sighting.place} on {sighting.on:%Y-%m-%d}{instead}"
 
 
 def signers_words(found: Rerelease) -> str:
-    current = ", ".join(sorted(found.signers_now)) or "nobody"
+    current = ", ".join(sorted(found.signers_now)) or "no accepted key"
     previous = next(
         (state.signers for state in reversed(found.states) if state.had_the_old and state.signers), frozenset()
     )
     match found.same_key:
         case SameKey.SAME:
-            return f"signed by {found.same_key.label} as then: {current}"
+            return f"signed by the same key as before: {current}"
         case SameKey.OTHER:
-            return f"signed by {found.same_key.label} than then: {current} today, {', '.join(sorted(previous))} then"
+            return f"signing key changed from {', '.join(sorted(previous))} to {current}"
         case _:
-            return f"signed by {current} today; who signed then is not known"
+            return f"now signed by {current} (previous signer unknown)"
