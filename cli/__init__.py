@@ -1,1 +1,1 @@
-"""The command and its subcommands."""
+"""The command-line interface."""

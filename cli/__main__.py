@@ -1,6 +1,6 @@
-"""`python -I -m lockwarden.cli`: the command, started so that nothing of the current folder can take part in it.
+"""Entry point for `python -I -m lockwarden.cli`.
 
-The isolated mode of Python looks for modules neither in the current folder nor where the environment says.
+Isolated mode stops Python from importing modules from the current directory or PYTHONPATH.
 """
 
 from __future__ import annotations

@@ -41,7 +41,7 @@ _EPILOG = (
 
 
 class _PathOrCommand(click.Group):
-    """A group whose first word is a command's name or, when no command has it, the beginning of a review's."""
+    """Runs the default review command when the first argument is not a command name."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if not args and not ctx.resilient_parsing:
@@ -79,7 +79,7 @@ class _PathOrCommand(click.Group):
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
         from click.shell_completion import CompletionItem
 
-        # Paths come first, since bash forgets at them what came before; they are offered where no command fits.
+        # Bash discards the candidates that precede a file item, so files must come first.
         return [CompletionItem(incomplete, type="file"), *super().shell_complete(ctx, incomplete)]
 
 
@@ -91,9 +91,9 @@ class _PathOrCommand(click.Group):
 )
 @click.version_option(__version__, "-V", "--version", prog_name="lockwarden")
 def lockwarden() -> None:
-    """Audit the dependency lock file of OpenTofu and Terraform: who vouches for every hash.
+    """Verify the hashes in Terraform and OpenTofu dependency lock files.
 
-    Without a command, open the review of each PATH: a lock file, or a folder that has one; default: the current one.
+    Without a command, opens the TUI. PATH is a lock file or its directory (default: the current directory).
     """
 
 
@@ -125,7 +125,7 @@ color_option(lockwarden.commands.values())
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the program with `arguments`, the process's own when there are none; returns the exit code."""
+    """Run the command line (default: `sys.argv`) and return the exit code."""
     if arguments is None:
         collect_rarely()
         do_without_absent_modules()

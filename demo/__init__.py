@@ -1,1 +1,1 @@
-"""A provider world in a box, for the demo, the tests and the screenshots."""
+"""Simulated registries, mirrors and providers for the demo, tests and screenshots."""

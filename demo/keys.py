@@ -1,4 +1,4 @@
-"""Signing keys made on the spot by the real gpg, in a home of their own that is removed afterwards."""
+"""Generate signing keys with gpg in a temporary home directory."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from lockwarden.core.values.errors import ToolError
 _TIMEOUT: Final = 60.0
 _NEVER: Final = "never"
 _LONGEST_FOLDER: Final = 60
-"""Characters. A socket's whole path may have about 100, of which the home's name and the socket's take 40."""
+"""Socket paths are limited to about 100 characters, and the home and socket names use 40."""
 
 
 class SigningPart(StrEnum):
-    """Which key of a pair of primary key and subkeys makes the signatures."""
+    """Whether the primary key or a subkey signs."""
 
     PRIMARY = "the primary key signs"
     SUBKEY = "the primary key only certifies, a subkey signs"
@@ -31,26 +31,26 @@ class SigningPart(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SigningKey:
-    """The public side of a key that a KeyMaker holds."""
+    """The public part of a generated key."""
 
     fingerprint: str
     """The primary key's fingerprint, upper case."""
     signing_fingerprint: str
-    """The fingerprint of the key that makes the signatures: the primary key's own, or the subkey's."""
+    """The fingerprint of the signing subkey, or of the primary key if it signs."""
     user_id: str
     armor: str
-    """The public key block as a registry offers it."""
+    """The ASCII-armored public key."""
 
     @property
     def key_id(self) -> str:
-        """The primary key's 16-digit ID, as the clients print it."""
+        """The 16-digit ID of the primary key, as printed by `init`."""
         return self.fingerprint[-16:]
 
 
 class KeyMaker:
-    """Makes keys and signs with them, until it is closed; then agent and private keys are gone.
+    """Generates keys and signatures. Closing it stops gpg-agent and deletes the private keys.
 
-    The home lies in the folder for temporary files, because the path of an agent's socket has to be short.
+    The home directory is temporary because the agent's socket path must be short.
     """
 
     def __init__(self) -> None:
@@ -74,10 +74,7 @@ class KeyMaker:
         use: SigningPart = SigningPart.PRIMARY,
         subkey_algorithm: str = "ed25519",
     ) -> SigningKey:
-        """Make a key, created and expiring at the given times; algorithms by gpg's names (`ed25519`, `rsa3072`).
-
-        Raises ToolError when gpg is missing or fails.
-        """
+        """Generate a key. Algorithms use gpg's names (`ed25519`, `rsa3072`). Raises ToolError."""
         until = _NEVER if expires is None else f"seconds={int((expires - created).total_seconds())}"
         usage = "cert" if use is SigningPart.SUBKEY else "cert,sign"
         status = self._gpg(["--quick-generate-key", user_id, algorithm, usage, until], at=created, frozen=True)
@@ -94,19 +91,21 @@ class KeyMaker:
         )
 
     def sign(self, key: SigningKey, document: bytes, *, at: datetime, options: Sequence[str] = ()) -> bytes:
-        """A detached binary signature over `document` that claims to be made at `at`."""
+        """Return a detached binary signature dated `at`."""
         signer = ["--local-user", f"{key.signing_fingerprint}!"]
         return self._gpg([*options, *signer, "--detach-sign", "--output", "-"], at=at, given=document)
 
     def run(self, arguments: Sequence[str], *, at: datetime | None = None, given: bytes = b"") -> bytes:
-        """Any other gpg command over the same keys, for cases that only tests need; returns its output."""
+        """Run an arbitrary gpg command on this keyring and return its output. Used by tests."""
         return self._gpg(arguments, at=at, given=given)
 
     def close(self) -> None:
         """Stop the agent and delete the home with all private keys."""
-        for order in (["--kill", "all"], ["--remove-socketdir"]):
-            with contextlib.suppress(OSError, subprocess.TimeoutExpired):  # without its home an agent ends by itself
-                command = ["gpgconf", "--homedir", str(self._home), *order]
+        for arguments in (["--kill", "all"], ["--remove-socketdir"]):
+            with contextlib.suppress(
+                OSError, subprocess.TimeoutExpired
+            ):  # The agent also exits once its home is deleted.
+                command = ["gpgconf", "--homedir", str(self._home), *arguments]
                 subprocess.run(command, check=False, capture_output=True, timeout=_TIMEOUT)
         shutil.rmtree(self._home, ignore_errors=True)
 
@@ -122,11 +121,11 @@ class KeyMaker:
         command += ["--passphrase", "", "--pinentry-mode", "loopback", "--no-auto-check-trustdb"]
         command += ["--trust-model", "always", "--no-permission-warning"]
         if at is not None:
-            # The faked clock runs on, which gpg needs to order signatures of one key. With a final "!" it stands still:
-            # a key is as old as it is said to be, and not from the future for the next command, on a slow machine too.
+            # gpg needs a running clock to order signatures. "!" freezes it for key creation, so that on a slow machine
+            # the key is not dated in the future for the next command.
             command += ["--faked-system-time", f"{int(at.timestamp())}{'!' if frozen else ''}"]
         try:
-            done = subprocess.run(
+            process = subprocess.run(
                 [*command, *arguments], input=given, capture_output=True, timeout=_TIMEOUT, check=False
             )
         except (OSError, subprocess.TimeoutExpired) as error:
@@ -134,21 +133,21 @@ class KeyMaker:
                 "gpg, which makes the demo's signing keys, cannot be run",
                 hint="install GnuPG 2.2 or newer (package gnupg) and see that gpg is on PATH",
             ) from error
-        if done.returncode != 0:
-            told = done.stderr.decode("utf-8", "replace").strip()
-            raise ToolError(f"gpg failed while it made the demo's keys: {told}", hint="run gpg --version by hand")
-        return done.stdout
+        if process.returncode != 0:
+            stderr = process.stderr.decode("utf-8", "replace").strip()
+            raise ToolError(f"gpg failed while it made the demo's keys: {stderr}", hint="run gpg --version by hand")
+        return process.stdout
 
 
 def _short_folder() -> str:
-    """Where the home goes: the folder for temporary files, unless its name leaves no room for a socket's path."""
-    usual = tempfile.gettempdir()
-    return usual if len(usual) <= _LONGEST_FOLDER else "/tmp"  # noqa: S108 - mkdtemp makes a private folder in it
+    """Return the system temporary directory, or /tmp if that path is too long for a socket."""
+    default = tempfile.gettempdir()
+    return default if len(default) <= _LONGEST_FOLDER else "/tmp"  # noqa: S108 - mkdtemp makes a private folder in it
 
 
 def _created_fingerprint(status: bytes) -> str:
     for line in status.decode("ascii", "replace").splitlines():
-        words = line.split()
-        if words[:2] == ["[GNUPG:]", "KEY_CREATED"]:
-            return words[3]
+        fields = line.split()
+        if fields[:2] == ["[GNUPG:]", "KEY_CREATED"]:
+            return fields[3]
     raise ToolError("gpg made a key but did not say which", hint="run gpg --version by hand")

@@ -1,4 +1,4 @@
-"""Providers of the demo whose lock file entry holds what the origin does not know."""
+"""Demo scenarios with locked hashes that the origin registry does not publish."""
 
 from __future__ import annotations
 
@@ -20,14 +20,13 @@ from lockwarden.demo.signers import Notary, Role
 
 
 def released_again(notary: Notary) -> Story:
-    """The publisher replaced the packages of a version that was locked before."""
     address, version = f"{OTHER}/acme/ledger", "1.0.3"
     before = packages_of(address, version, WITHOUT_WINDOWS, size=40_000, build="first")
     packages = packages_of(address, version, WITHOUT_WINDOWS, size=40_000, build="second", modified=BUILT_AGAIN)
     first = published(notary, address, version, before, signer=Role.BUILDS, offered=(), days_ago=90)
     release = published(notary, address, version, packages, signer=Role.BUILDS, offered=(Role.BUILDS,), days_ago=3)
     old = [text for text in signed(first) if text not in signed(release)]
-    kept = [text for text in signed(first) if text in signed(release)]
+    unchanged = [text for text in signed(first) if text in signed(release)]
     fresh = [text for text in signed(release) if text not in signed(first)]
     content = contents(before, "linux_amd64")
     return Story(
@@ -37,28 +36,26 @@ def released_again(notary: Notary) -> Story:
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 1.0", hashes=(*signed(first), *content)),
         verdicts=all_are("disowned", old)
-        | all_are("confirmed", kept)
+        | all_are("confirmed", unchanged)
         | all_are("new", fresh)
         | all_are("unexplained", content),
     )
 
 
 def planted(notary: Notary) -> Story:
-    """Somebody added the hashes of a package that nobody released."""
     address, version = f"{OPENTOFU}/acme/gauge", "0.3.7"
     packages = packages_of(address, version, FOUR, size=50_000)
     hostile = packages_of(address, version, FOUR, size=50_000, build="by nobody")["linux_amd64"]
     release = published(notary, address, version, packages, signer=Role.RELEASES, offered=(Role.RELEASES,), days_ago=60)
-    right = (*signed(release), *contents(packages, "linux_amd64", "windows_amd64"))
+    genuine = (*signed(release), *contents(packages, "linux_amd64", "windows_amd64"))
     return Story(
         title="Two planted hashes",
         tells="Beside the right hashes stand the h1 and the zh of a package that nobody released. Every client command"
         " keeps them and would install that package.",
         release=release,
-        lock=LockEntry(address=address, version=version, hashes=(*right, *hostile.hashes)),
-        verdicts=all_are("confirmed", right) | {hostile.zh: "disowned", hostile.h1: "unexplained"},
+        lock=LockEntry(address=address, version=version, hashes=(*genuine, *hostile.hashes)),
+        verdicts=all_are("confirmed", genuine) | {hostile.zh: "disowned", hostile.h1: "unexplained"},
     )
 
 
 STORIES = (released_again, planted)
-"""In the order in which a reader meets them."""

@@ -1,4 +1,4 @@
-"""The text of the demo's lock file, written as the clients write theirs."""
+"""Render the demo's lock file in the format that `init` writes."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ class LockEntry:
     address: str
     version: str
     hashes: tuple[str, ...]
-    """In any order; the file has them sorted and once each."""
+    """Sorted and deduplicated when rendered."""
     constraints: str = ""
     """In canonical form, or empty for none."""
 
 
 def lock_text(entries: Iterable[LockEntry], *, command: str = "tofu") -> str:
-    """The file's text with the entries sorted by address. Values are written as they are, without escapes."""
+    """Render the entries sorted by address. Values are not escaped."""
     blocks = [_block(entry) for entry in sorted(entries, key=lambda entry: entry.address.split("/"))]
     return _HEADER.format(command=command) + "".join(blocks)
 

@@ -1,6 +1,6 @@
-"""Provider packages: real zip archives whose bytes depend on nothing but what is asked for.
+"""Deterministic provider zip archives.
 
-Their hashes are computed here from the files that went in, not by the code that the demo shows at work.
+Their hashes are computed here, independently of the code being demonstrated.
 """
 
 from __future__ import annotations
@@ -23,20 +23,20 @@ _LICENSE: Final = b"This package is part of a demonstration. It holds no program
 
 @dataclass(frozen=True, kw_only=True)
 class DemoPackage:
-    """One package: the files in it and the archive that holds them."""
+    """A zip archive and the files in it."""
 
     files: Mapping[str, bytes]
-    """Name → content, in the order of the archive."""
+    """Contents by file name, in archive order."""
     archive: bytes
 
     @cached_property
     def zh(self) -> str:
-        """The `zh` hash: over the archive's bytes."""
+        """The hash of the archive bytes."""
         return f"zh:{hashlib.sha256(self.archive).hexdigest()}"
 
     @cached_property
     def h1(self) -> str:
-        """The `h1` hash: over the sorted list of the files' SHA-256 digests and names."""
+        """The hash of the sorted file digests and names."""
         lines = (f"{hashlib.sha256(self.files[name]).hexdigest()}  {name}\n" for name in sorted(self.files))
         return f"h1:{base64.b64encode(hashlib.sha256(''.join(lines).encode()).digest()).decode()}"
 
@@ -47,14 +47,14 @@ class DemoPackage:
 
     @property
     def digest(self) -> str:
-        """The archive's SHA-256 in hexadecimal, as a list of checksums has it."""
+        """The archive's hexadecimal SHA-256, as listed in SHA256SUMS."""
         return self.zh.removeprefix("zh:")
 
 
 def zipped(files: Mapping[str, bytes], *, modified: datetime, compressed: bool = False) -> DemoPackage:
-    """Put `files` into an archive; the time of modification is the only thing in it that is not a name or content.
+    """Build an archive that depends only on `files` and `modified`.
 
-    Files are stored as they are unless `compressed`, so that the bytes are the same with every version of zlib.
+    Entries are uncompressed by default, so the bytes do not depend on the zlib version.
     """
     stamp = (max(modified.year, 1980), modified.month, modified.day, modified.hour, modified.minute, modified.second)
     buffer = io.BytesIO()
@@ -71,10 +71,7 @@ def zipped(files: Mapping[str, bytes], *, modified: datetime, compressed: bool =
 def provider_package(
     name: str, version: str, platform: str, *, size: int, modified: datetime, build: str = "", compressed: bool = False
 ) -> DemoPackage:
-    """The package of provider type `name` for `platform`, with an executable of `size` bytes.
-
-    The executable's bytes follow from the arguments; another `build` is another executable of the same release.
-    """
+    """Build a package with a deterministic fake executable of `size` bytes. Vary `build` to get different contents."""
     suffix = ".exe" if platform.startswith("windows_") else ""
     seed = f"{name} {version} {platform} {build}".encode()
     files = {
@@ -86,5 +83,4 @@ def provider_package(
 
 
 def archive_name(name: str, version: str, platform: str) -> str:
-    """The file name of a package, as releases and packed mirror folders have it."""
     return f"terraform-provider-{name}_{version}_{platform}.zip"

@@ -1,6 +1,6 @@
-"""One release as an origin registry publishes it: package metadata, SHA256SUMS, signature, packages.
+"""A simulated registry release: metadata, SHA256SUMS, signature and packages.
 
-Every document can be replaced, so that a test can make a registry that is wrong in one place and right in all others.
+Tests can override any single document to simulate a faulty registry.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ SERVICE: Final = "/v1/providers/"
 
 
 class HashesShape(StrEnum):
-    """In which shape a registry's answer carries hashes beyond the SHA256SUMS."""
+    """The format in which a registry response lists hashes in addition to SHA256SUMS."""
 
     NONE = "none"
     PACKAGES = "packages: platform to hashes and size"
@@ -31,35 +31,33 @@ class HashesShape(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Release:
-    """What there is to publish about one version of one provider."""
+    """One published version of a provider."""
 
     address: str
     """`HOST/NAMESPACE/TYPE`."""
     version: str
     packages: Mapping[str, DemoPackage]
-    """Platform → package, as the origin serves it."""
+    """Packages by platform."""
     signature: bytes = b""
-    """The detached signature over `sums`; a registry has to serve one even when it offers no key."""
+    """The detached signature of `sums`. Registries must serve one even if they publish no key."""
     offered: tuple[SigningKey, ...] = ()
-    """The keys that the registry offers, in its order."""
+    """The keys that the registry publishes, in order."""
     extra_hashes: HashesShape = HashesShape.NONE
     reported: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    """Platform → hashes that the registry reports instead of the package's true ones."""
+    """Overrides the hashes that the registry reports, by platform."""
     other_files: Mapping[str, bytes] = field(default_factory=dict)
-    """Files of the release beside the packages, by name; SHA256SUMS lists them too."""
+    """Non-package files by name. They are also listed in SHA256SUMS."""
     also_announced: tuple[str, ...] = ()
-    """Platforms that the list of versions names though there is no package for them."""
+    """Platforms that appear in the version list but have no package."""
     download_host: str = ""
-    """Where the release's files lie when not on the registry's own host."""
+    """Defaults to the registry host."""
 
     @property
     def host(self) -> str:
-        """The registry's host name."""
         return self.address.split("/")[0]
 
     @property
     def namespace(self) -> str:
-        """The second part of the address."""
         return self.address.split("/")[1]
 
     @property
@@ -74,39 +72,33 @@ class Release:
 
     @property
     def versions_path(self) -> str:
-        """Path of the list of versions."""
         return f"{SERVICE}{self.namespace}/{self.name}/versions"
 
     def metadata_path(self, platform: str) -> str:
-        """Path of the package metadata for one platform."""
         system, _, architecture = platform.partition("_")
         return f"{SERVICE}{self.namespace}/{self.name}/{self.version}/download/{system}/{architecture}"
 
     def file_path(self, file_name: str) -> str:
-        """Path of one file of the release."""
         return f"/releases/{self.namespace}/{self.name}/{self.version}/{file_name}"
 
     def package_path(self, platform: str) -> str:
-        """Path of the package for one platform."""
         return self.file_path(archive_name(self.name, self.version, platform))
 
     @property
     def sums_path(self) -> str:
-        """Path of the list of checksums."""
         return self.file_path("SHA256SUMS")
 
     @property
     def signature_path(self) -> str:
-        """Path of the signature over the list of checksums."""
         return self.file_path("SHA256SUMS.sig")
 
     @property
     def sums(self) -> bytes:
-        """The list of checksums, exactly as it is signed."""
+        """The signed contents of SHA256SUMS."""
         return sums_of(self.name, self.version, self.packages, self.other_files)
 
     def sites(self) -> tuple[tuple[str, Site], ...]:
-        """All documents of the release: those of the registry, and the files where they lie."""
+        """Return the responses of the registry and the download host."""
         metadata = {
             self.metadata_path(platform): Response.of_json(self.metadata(platform)) for platform in self.packages
         }
@@ -116,7 +108,6 @@ class Release:
         return ((self.host, metadata), (self.files_host, files))
 
     def metadata(self, platform: str) -> dict[str, Any]:
-        """The package metadata for one platform, as JSON."""
         system, _, architecture = platform.partition("_")
         return {
             "protocols": ["5.0"],
@@ -134,7 +125,6 @@ class Release:
         }
 
     def version_entry(self) -> dict[str, Any]:
-        """This release's entry in the list of versions, as JSON."""
         platforms = [platform.split("_") for platform in (*self.packages, *self.also_announced)]
         return {
             "version": self.version,
@@ -143,7 +133,6 @@ class Release:
         }
 
     def reported_hashes(self, platform: str) -> tuple[str, ...]:
-        """What the registry says the hashes of one platform's package are."""
         return self.reported.get(platform, self.packages[platform].hashes)
 
     def _url(self, path: str) -> str:
@@ -168,19 +157,19 @@ class Release:
 
 
 def signed(release: Release, *, maker: KeyMaker, key: SigningKey, at: datetime) -> Release:
-    """The release with a signature that `key` made over its list of checksums at the time `at`."""
+    """Return a copy whose SHA256SUMS is signed by `key` at time `at`."""
     return replace(release, signature=maker.sign(key, release.sums, at=at))
 
 
 def sums_of(name: str, version: str, packages: Mapping[str, DemoPackage], other_files: Mapping[str, bytes]) -> bytes:
-    """A list of checksums as release tools write it: sorted by file name, two spaces, one file a line."""
+    """Render SHA256SUMS sorted by file name, as release tools do."""
     digests = {archive_name(name, version, platform): package.digest for platform, package in packages.items()}
     digests |= {file_name: hashlib.sha256(content).hexdigest() for file_name, content in other_files.items()}
     return "".join(f"{digests[file_name]}  {file_name}\n" for file_name in sorted(digests)).encode()
 
 
 def registry_sites(releases: tuple[Release, ...]) -> tuple[tuple[str, Site], ...]:
-    """The documents of several releases together, with their hosts' discovery and each provider's list of versions."""
+    """Return the responses for the releases, including service discovery and version lists."""
     versions: dict[tuple[str, str], list[dict[str, Any]]] = {}
     for release in releases:
         versions.setdefault((release.host, release.versions_path), []).append(release.version_entry())

@@ -1,4 +1,4 @@
-"""What one provider of the demo shows, as a value, and the means to make one."""
+"""The demo scenario model and functions for building scenarios."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lockwarden.demo.world import Response
 OPENTOFU: Final = "registry.opentofu.org"
 OTHER: Final = "registry.example.test"
 BUILT: Final = datetime(2026, 2, 3, 9, 30, tzinfo=UTC)
-"""The time of modification in the packages; it is part of their bytes, so it does not follow the clock."""
+"""A fixed modification time, which keeps the archives reproducible."""
 BUILT_AGAIN: Final = datetime(2026, 5, 20, 16, 0, tzinfo=UTC)
 FOUR: Final = ("linux_amd64", "linux_arm64", "darwin_arm64", "windows_amd64")
 FIVE: Final = (*FOUR, "darwin_amd64")
@@ -28,37 +28,37 @@ _MANIFEST: Final = b'{"version":1,"metadata":{"protocol_versions":["5.0"]}}\n'
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Story:
-    """One provider of the demo's lock file and what its sources hold."""
+    """A lock file entry and what each source serves for it."""
 
     title: str
     tells: str
-    """One or two sentences for the person who looks at it."""
     release: Release
     lock: LockEntry
     mirrored: Mirrored | None = None
-    """What the network mirror has of it, if anything."""
+    """The release on the network mirror, if any."""
     in_folders: Mirrored | None = None
-    """What the mirror folders have of it, if anything."""
+    """The release in the filesystem mirrors, if any."""
     answers: Mapping[str, Response] = field(default_factory=dict)
-    """Path → answer that the origin gives instead of the release's own."""
+    """Replacement registry responses, by path."""
     verdicts: Mapping[str, str] = field(default_factory=dict)
-    """Hash → the verdict that it should get when the origin and the network mirror are asked, platforms chosen
-    automatically. Hashes that are not named here depend on the machine or are open to judgement."""
+    """Expected verdicts by hash, using the origin, the network mirror and automatic platforms.
+
+    Machine-dependent and debatable verdicts are omitted.
+    """
 
     @property
     def address(self) -> str:
-        """The provider's address."""
         return self.release.address
 
 
 def packages_of(
     address: str, version: str, platforms: Iterable[str], *, size: int, build: str = "", modified: datetime = BUILT
 ) -> dict[str, DemoPackage]:
-    """Packages of about `size` bytes, a little different for each platform, as real ones are."""
+    """Build one package per platform, each of about `size` bytes."""
     name = address.split("/")[2]
     return {
-        platform: provider_package(name, version, platform, size=size + 1531 * place, modified=modified, build=build)
-        for place, platform in enumerate(platforms)
+        platform: provider_package(name, version, platform, size=size + 1531 * index, modified=modified, build=build)
+        for index, platform in enumerate(platforms)
     }
 
 
@@ -74,7 +74,7 @@ def published(
     extra_hashes: HashesShape = HashesShape.NONE,
     reported: Mapping[str, tuple[str, ...]] = MappingProxyType({}),
 ) -> Release:
-    """A release with a manifest, signed by one role's key, for which the registry offers those of `offered`."""
+    """Build a release with a manifest, signed by `signer`. The registry publishes the keys in `offered`."""
     release = Release(
         address=address,
         version=version,
@@ -88,15 +88,13 @@ def published(
 
 
 def signed_hashes(release: Release) -> tuple[str, ...]:
-    """The `zh` of every line of the release's list of checksums, the manifest's too."""
+    """Return the `zh` of every file in SHA256SUMS, including the manifest."""
     return tuple(f"zh:{line.split()[0]}" for line in release.sums.decode().splitlines())
 
 
 def contents(packages: Mapping[str, DemoPackage], *platforms: str) -> tuple[str, ...]:
-    """The `h1` of the packages for some platforms."""
     return tuple(packages[platform].h1 for platform in platforms)
 
 
 def all_are(verdict: str, hashes: Iterable[str]) -> dict[str, str]:
-    """The same verdict for several hashes."""
     return dict.fromkeys(hashes, verdict)

@@ -1,6 +1,6 @@
-"""Who signs in the demo world, by real gpg the first time and from a record when the same folder is used again.
+"""Sign demo releases with gpg, or replay signatures saved by an earlier run.
 
-A record holds public keys and signatures, never a private key, so it can only repeat what was signed before.
+Private keys are never saved, so a replay cannot sign new documents.
 """
 
 from __future__ import annotations
@@ -19,56 +19,52 @@ from lockwarden.demo.keys import KeyMaker, SigningKey, SigningPart
 
 
 class Role(StrEnum):
-    """The parts that keys play."""
+    """The demo's signing keys."""
 
     RELEASES = "releases"
-    """The everyday key of one publisher."""
+    """The first publisher's current key."""
     RETIRED = "retired"
-    """That publisher's former key, expired since."""
+    """The first publisher's expired key."""
     OFFLINE = "offline"
-    """A primary key that only certifies; its signing subkey makes the signatures."""
+    """A certify-only primary key with a signing subkey."""
     BUILDS = "builds"
-    """Another publisher's key, with an end in sight."""
+    """A second publisher's key, which has an expiry date."""
     UNPUBLISHED = "unpublished"
-    """A key that no registry offers."""
+    """A key that no registry publishes."""
 
 
 class Notary(Protocol):
-    """Knows the keys of the cast and signs documents with them."""
+    """Provides the public key and signatures of each role."""
 
-    def key(self, role: Role) -> SigningKey:
-        """The public side of a role's key."""
-        ...
+    def key(self, role: Role) -> SigningKey: ...
 
     def sign(self, role: Role, document: bytes, *, days_ago: int) -> bytes:
-        """A detached signature by that role, made that many days before the demo's own time."""
+        """Return a detached signature, backdated by `days_ago`."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """What a notary signed: enough to build the same world again."""
+    """Saved public keys and signatures."""
 
     keys: Mapping[Role, SigningKey]
     signatures: Mapping[str, bytes]
 
     def key(self, role: Role) -> SigningKey:
-        """The public side of a role's key."""
         return self.keys[role]
 
     def sign(self, role: Role, document: bytes, *, days_ago: int) -> bytes:
-        """The signature that was made before; raises KeyError when this document was not signed then."""
+        """Return the saved signature. Raises KeyError if there is none."""
         return self.signatures[_label(role, document, days_ago)]
 
     def to_json(self) -> str:
-        """The record as a text for a file."""
         keys = {role.value: asdict(key) for role, key in self.keys.items()}
         signatures = {label: base64.b64encode(raw).decode() for label, raw in self.signatures.items()}
         return json.dumps({"keys": keys, "signatures": signatures}, indent=1, sort_keys=True) + "\n"
 
     @classmethod
     def from_json(cls, text: str) -> Record:
-        """Read what `to_json` wrote; raises ValueError for anything else."""
+        """Parse the output of `to_json`. Raises ValueError for invalid input."""
         try:
             document: dict[str, Any] = json.loads(text)
             keys = {Role(role): SigningKey(**fields) for role, fields in document["keys"].items()}
@@ -80,7 +76,7 @@ class Record:
 
 @dataclass(slots=True)
 class GpgNotary:
-    """Signs with real keys, made for the occasion, and keeps a record of it."""
+    """Signs with newly generated gpg keys and records the signatures."""
 
     maker: KeyMaker
     now: datetime
@@ -88,20 +84,20 @@ class GpgNotary:
     _signatures: dict[str, bytes] = field(default_factory=dict)
 
     def key(self, role: Role) -> SigningKey:
-        """The role's key, made when it is first asked for."""
+        """Return the role's key, generating it on first use."""
         if role not in self._keys:
             self._keys[role] = self._make(_PARTS[role])
         return self._keys[role]
 
     def sign(self, role: Role, document: bytes, *, days_ago: int) -> bytes:
-        """Sign, with gpg's clock set to the time of the signature."""
+        """Sign the document with gpg's clock set back by `days_ago`."""
         signature = self.maker.sign(self.key(role), document, at=self._before(days_ago))
         self._signatures[_label(role, document, days_ago)] = signature
         return signature
 
     @property
     def record(self) -> Record:
-        """Everything that was made and signed so far."""
+        """The keys and signatures generated so far."""
         return Record(dict(self._keys), dict(self._signatures))
 
     def _make(self, part: _Part) -> SigningKey:
@@ -123,7 +119,7 @@ class _Part:
     created_days_ago: int
     algorithm: str = "ed25519"
     expires_in_days: int | None = None
-    """Counted from the demo's own time; negative for a key that has expired already."""
+    """Negative for a key that has already expired."""
     use: SigningPart = SigningPart.PRIMARY
 
 
@@ -135,7 +131,7 @@ _PARTS: Final[Mapping[Role, _Part]] = {
     Role.OFFLINE: _Part(
         user_id="Example Engineering <engineering@example.test>",
         created_days_ago=1200,
-        algorithm="nistp384",  # RSA takes a second and a half to make
+        algorithm="nistp384",  # Generating an RSA key takes about 1.5 s.
         use=SigningPart.SUBKEY,
     ),
     Role.BUILDS: _Part(user_id="Example Builds <builds@example.test>", created_days_ago=400, expires_in_days=330),

@@ -1,4 +1,4 @@
-"""Providers of the demo that differ in who signed them and what the registry says about that."""
+"""Demo scenarios about signing keys."""
 
 from __future__ import annotations
 
@@ -22,7 +22,6 @@ from lockwarden.demo.signers import Notary, Role
 
 
 def plain(notary: Notary) -> Story:
-    """Everything in order: a signed list, and hashes from the registry that are true."""
     address, version = f"{OPENTOFU}/acme/widget", "3.2.1"
     packages = packages_of(address, version, FIVE, size=180_000)
     release = published(
@@ -50,7 +49,6 @@ def plain(notary: Notary) -> Story:
 
 
 def two_keys(notary: Notary) -> Story:
-    """The registry offers an expired key before the one that signed."""
     address, version = f"{OPENTOFU}/acme/relay", "1.8.0"
     packages = packages_of(address, version, FOUR, size=60_000)
     release = published(
@@ -77,7 +75,6 @@ def two_keys(notary: Notary) -> Story:
 
 
 def signing_subkey(notary: Notary) -> Story:
-    """A subkey signed; the lock file is incomplete; a registry that is not the default one reports h1 hashes."""
     address, version = f"{OTHER}/acme/beacon", "0.9.4"
     packages = packages_of(address, version, FIVE, size=90_000)
     release = published(
@@ -105,7 +102,6 @@ def signing_subkey(notary: Notary) -> Story:
 
 
 def no_keys(notary: Notary) -> Story:
-    """The default registry offers no key at all."""
     address, version = f"{OPENTOFU}/acme/lantern", "2.0.0"
     packages = packages_of(address, version, WITHOUT_WINDOWS, size=45_000)
     release = published(notary, address, version, packages, signer=Role.UNPUBLISHED, offered=(), days_ago=200)
@@ -120,4 +116,3 @@ def no_keys(notary: Notary) -> Story:
 
 
 STORIES = (plain, two_keys, signing_subkey, no_keys)
-"""In the order in which a reader meets them."""

@@ -1,4 +1,4 @@
-"""`python -m lockwarden`: the command. With `-I` before it nothing of the current folder can take part in it."""
+"""Entry point for `python -m lockwarden`. Use `python -I` to prevent imports from the current directory."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`lockwarden approve-sign`: signs the recorded approvals, once whoever signs has seen all that they say."""
+"""`lockwarden approve-sign`: display the approvals file and sign it after confirmation."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from lockwarden.core.workspace.files.approvals_signing import Signed, ToSign, ap
 
 
 def approve_sign(path: str, *, key: str, signer: str, serial: int, yes: bool) -> int:
-    """Show what is signed, ask, sign and write; returns the exit code, 1 where it was not signed after all.
+    """Run the command. Return 1 if the user declines to sign.
 
-    Raises InputError, also where nobody is there to ask; ToolError, FileChangedError and SaveError.
+    Raises InputError (also if there is no terminal to prompt on), ToolError, FileChangedError or SaveError.
     """
     environ = environment()
     to_sign = approvals_to_sign(path, serial=serial, signer=signer, environ=environ)
     out(shown(_lines(to_sign)))
-    present = on_terminal()
+    interactive = on_terminal()
     if not yes:
-        if not present:
+        if not interactive:
             raise InputError(
                 "nobody is here to say that this is right, so it was not signed",
                 hint="a signature covers every record of the file, whoever wrote it; --yes signs without asking",
@@ -35,32 +35,32 @@ def approve_sign(path: str, *, key: str, signer: str, serial: int, yes: bool) ->
 
         if not click.confirm("Sign all of this?", default=False):
             return int(ExitCode.FINDINGS)
-    out(shown(_written(sign_approvals(to_sign, key=key, environ=environ, on_terminal=present), to_sign)))
+    out(shown(_written(sign_approvals(to_sign, key=key, environ=environ, on_terminal=interactive), to_sign)))
     return int(ExitCode.NOTHING_TO_OBJECT)
 
 
 def _lines(to_sign: ToSign) -> Iterator[str]:
     records = to_sign.before.records
     today = clock().date()
-    number = len(records)
-    yield f"{to_sign.path}: {number} record{'s'[: number != 1]}, to be signed under the serial number {to_sign.serial}"
+    count = len(records)
+    yield f"{to_sign.path}: {count} record{'s'[: count != 1]}, to be signed under the serial number {to_sign.serial}"
     for record in records:
         yield from _record(record, today)
 
 
 def _record(record: Approval, today: date) -> Iterator[str]:
     platform = f" for {record.platform}" if record.platform is not None else ""
-    over = "" if record.holds(today) else " (made on a day to come)" if record.is_to_come(today) else " (over)"
+    validity = "" if record.holds(today) else " (made on a day to come)" if record.is_to_come(today) else " (over)"
     yield f"  {record.address} {record.version}{platform}"
     if notes := _letters(record.address):
         yield f"    read it letter by letter: {'; '.join(notes)}"
     for hash_ in sorted(record.hashes):
         yield f"    {hash_}"
-    yield f"    {record.verdict}; by {record.by} on {record.at:%Y-%m-%d}, until {record.ends}{over}: {record.reason}"
+    yield f"    {record.verdict}; by {record.by} on {record.at:%Y-%m-%d}, until {record.ends}{validity}: {record.reason}"
 
 
 def _letters(address: ProviderAddress) -> tuple[str, ...]:
-    """What tells the address from one that looks like it: its host in ASCII, and its letters of other alphabets."""
+    """Return the Punycode host and any non-Latin letters, which expose a lookalike address."""
     ascii_form = (f"the host is {address.hostname.ascii}",) if address.hostname.international else ()
     return (*ascii_form, *foreign_letters(str(address)))
 

@@ -1,4 +1,4 @@
-"""`lockwarden bundle`: an audit, and all that it rested on in one file."""
+"""`lockwarden bundle`: run an audit and save its evidence to a file."""
 
 from __future__ import annotations
 
@@ -33,15 +33,14 @@ def bundle(
     sign_key: str | None = None,
     recursive: bool = False,
 ) -> int:
-    """Audit the lock files, write the bundle, and return 0 when it is written, whatever the audit found.
+    """Return 0 once the bundle is written, regardless of the audit result.
 
-    Raises InputError for what cannot be read or signed with, and where there is more than a bundle may hold; ToolError,
-    SaveError.
+    Raises InputError for unreadable input, an unusable key or an oversized bundle, and ToolError or SaveError.
     """
-    beside = Path(f"{output}{SUFFIX}")
-    if sign_key is None and beside.exists():
+    signature_path = Path(f"{output}{SUFFIX}")
+    if sign_key is None and signature_path.exists():
         raise InputError(
-            f"{beside} is there, and would be a signature of other evidence",
+            f"{signature_path} is there, and would be a signature of other evidence",
             hint="sign the new evidence with --sign-key, or remove it",
         )
     options = options_here(given, paths, recursive=recursive)
@@ -61,16 +60,16 @@ def bundle(
         text, signed = sign(data, key=sign_key, namespace=NAMESPACE, environ=runtime.environ, on_terminal=on_terminal())
     write_named_file(Path(output), data, what="the evidence")
     if sign_key is not None:
-        write_named_file(beside, text.encode("ascii"), what="its signature")
+        write_named_file(signature_path, text.encode("ascii"), what="its signature")
     releases = {
         (provider.address, provider.entry.version) for review in result.reviews for provider in review.providers
     }
-    of = f"{counted(len(releases), 'release')} for {counted(len(readable), 'lock file')}"
-    lines = [f"{output}: evidence of {of}, sha256 {hashlib.sha256(data).hexdigest()}"]
+    summary = f"{counted(len(releases), 'release')} for {counted(len(readable), 'lock file')}"
+    lines = [f"{output}: evidence of {summary}, sha256 {hashlib.sha256(data).hexdigest()}"]
     lines.append(f"the audit itself: exit code {int(result.exit_code)}, {in_words(result.exit_code)}")
     if sign_key is None:
         lines.append(f"it is not signed: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {output}")
     else:
-        lines.append(f"{beside}: signed by {signed.key.fingerprint}")
+        lines.append(f"{signature_path}: signed by {signed.key.fingerprint}")
     out(shown(lines))
     return 0

@@ -1,4 +1,4 @@
-"""`lockwarden cache`: what is kept of packages between runs, and how to be rid of it."""
+"""`lockwarden cache`: show or clear the package cache."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _UNITS: Final = ((1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB"))
 
 
 def cache(*, clear: bool, clear_packages: bool) -> int:
-    """Show the user's cache, or clear it first; returns 2 when something could not be removed."""
+    """Clear the cache if requested and print its size. Return 2 if a file could not be removed."""
     settings_here()
     return _cache(cache_folder(), state_folder() / KEY_FILE, everything=clear, packages=clear_packages)
 
@@ -31,11 +31,13 @@ def _cache(folder: Path, key_file: Path, *, everything: bool, packages: bool) ->
         clear_facts(folder)
         remove_tables(folder)
     show(shown(_lines(folder, key_file)))
-    known = kept_facts(folder).files + kept_releases(folder).files
-    left = kept_packages(folder).files * (everything or packages) + known * everything
-    if left:
-        complain(f"{left} file{'s'[: left != 1]} could not be removed", hint=f"look at who may write to {folder}")
-    return 2 if left else 0
+    metadata_files = kept_facts(folder).files + kept_releases(folder).files
+    remaining = kept_packages(folder).files * (everything or packages) + metadata_files * everything
+    if remaining:
+        complain(
+            f"{remaining} file{'s'[: remaining != 1]} could not be removed", hint=f"look at who may write to {folder}"
+        )
+    return 2 if remaining else 0
 
 
 def _lines(folder: Path, key_file: Path) -> Iterator[str]:
@@ -51,7 +53,6 @@ def _amount(kept: Kept) -> str:
 
 
 def _size(size: int) -> str:
-    """Bytes in the largest unit that leaves a number of at least one."""
     for unit, name in _UNITS:
         if size >= unit:
             return f"{size / unit:.1f} {name}"

@@ -1,4 +1,4 @@
-"""`lockwarden compare-registries`: locked versions at two origin registries, and what of a lock file holds at both."""
+"""`lockwarden compare-registries`: compare locked releases between two origin registries."""
 
 from __future__ import annotations
 
@@ -22,25 +22,25 @@ from lockwarden.core.workspace.lock_files import Loaded, load, problems_of, sear
 def compare_registries(
     paths: tuple[str, ...], given: GivenOptions, *, hosts: Sequence[str], form: str, recursive: bool = False
 ) -> int:
-    """Compare, write the report to stdout, and return the exit code. Raises InputError for hosts that are none."""
+    """Print the comparison and return the exit code. Raises InputError for an invalid host."""
     options = options_here(given, paths, recursive=recursive)
     registries = registries_from(hosts)
     runtime = process_runtime(options, paths, recursive=recursive)
-    found = search(paths, finder_for(options, runtime), None, recursive=recursive)
-    tell_left_out(found.left_out)
+    discovered = search(paths, finder_for(options, runtime), None, recursive=recursive)
+    tell_left_out(discovered.left_out)
     loaded = [
-        load(each, runtime.second_reader)
-        if isinstance(each, str)
-        else Loaded(path=each.path, lock_file=None, problems=problems_of(each))
-        for each in found.in_sight
+        load(entry, runtime.second_reader)
+        if isinstance(entry, str)
+        else Loaded(path=entry.path, lock_file=None, problems=problems_of(entry))
+        for entry in discovered.in_sight
     ]
     complain_of(loaded)
     within_limits(loaded)
     with progress() as report:
-        readable = [each.lock_file for each in loaded if each.lock_file is not None]
+        readable = [entry.lock_file for entry in loaded if entry.lock_file is not None]
         compared = run_to_end(compare_files(readable, registries, options, runtime, report))
-    unread = code_for(unusable=any(each.lock_file is None for each in loaded))
-    code = worst((unread, *(file.exit_code for file in compared)))
+    load_code = code_for(unusable=any(entry.lock_file is None for entry in loaded))
+    code = worst((load_code, *(file.exit_code for file in compared)))
     out(_in_form(loaded, compared, code, form))
     return int(code)
 
@@ -49,12 +49,12 @@ def _in_form(loaded: Sequence[Loaded], compared: Sequence[ComparedFile], code: E
     if form == "json":
         from lockwarden.core.compare.json_report import ComparedFileJson, json_registries
 
-        unread = [
-            ComparedFileJson.of(ComparedFile(path=each.path, comparisons=(), passed_over=()), each.problems)
-            for each in loaded
-            if each.lock_file is None
+        unreadable = [
+            ComparedFileJson.of(ComparedFile(path=file.path, comparisons=(), passed_over=()), file.problems)
+            for file in loaded
+            if file.lock_file is None
         ]
-        return json_registries((*map(ComparedFileJson.of, compared), *unread), code, version=__version__)
+        return json_registries((*map(ComparedFileJson.of, compared), *unreadable), code, version=__version__)
     if form == "markdown":
         from lockwarden.core.compare.markdown_report import markdown_registries
 

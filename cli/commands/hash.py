@@ -1,4 +1,4 @@
-"""`lockwarden hash`: what the bytes of packages hash to, and what is odd about them. Nothing is extracted."""
+"""`lockwarden hash`: print package hashes and archive anomalies without extracting anything."""
 
 from __future__ import annotations
 
@@ -20,16 +20,16 @@ from lockwarden.core.values.hashes import zh_of_digest
 
 
 def hash_packages(paths: tuple[str, ...]) -> int:
-    """Print the hashes of each package; one that cannot be read stops no other. Returns the exit code.
+    """Print the hashes of each package, continuing after errors.
 
-    It is 1 when no `h1` can be claimed for an archive, and 2 when something is no package at all.
+    Return 1 if an archive has no reliable `h1`, or 2 if a path is not a package.
     """
     settings_here(paths)
     return int(worst([hash_package(path) for path in paths]))
 
 
 def hash_package(path: str) -> ExitCode:
-    """Print the hashes of one package: a zip archive, or a folder that holds the files of one."""
+    """Print the hashes of a zip archive or an unpacked package directory."""
     try:
         if Path(path).is_dir():
             show(shown([path, f"  {inspect_folder(Path(path)).h1}"]))
@@ -47,21 +47,21 @@ def _hash_archive(path: str) -> ExitCode:
     with OpenFile(Path(path), follow=True) as file:
         if not file.regular:
             raise ArchiveError("it is neither a regular file nor a folder", code=ArchiveFault.NOT_A_FILE)
-        # Read once: what is looked into is what was hashed, whoever writes to the file meanwhile.
+        # Hash and inspect one private copy, in case the file is modified concurrently.
         copied = file.copied(Path(tempfile.gettempdir()), None, lambda: False)
     with copied:
         show(shown([path, f"  {zh_of_digest(copied.digest)}"]))
-        facts = inspect_open_archive(copied.file)
-    show(shown(f"  {line}" for line in _h1_lines(facts)))
-    for oddity in facts.oddities:
-        complain(oddity.message, prefix=f"{path}: {'error' if oddity.fatal else 'warning'}: ")
-    return code_for(objected=any(oddity.fatal for oddity in facts.oddities))
+        info = inspect_open_archive(copied.file)
+    show(shown(f"  {line}" for line in _h1_lines(info)))
+    for anomaly in info.oddities:
+        complain(anomaly.message, prefix=f"{path}: {'error' if anomaly.fatal else 'warning'}: ")
+    return code_for(objected=any(anomaly.fatal for anomaly in info.oddities))
 
 
 def _h1_lines(facts: ArchiveFacts) -> Iterator[str]:
-    """One line where archive and directory agree; else the directory's first, which the clients record."""
+    """Yield the directory `h1`, which `init` records, then the archive `h1` if it differs."""
     if facts.h1_directory is not None:
-        other = facts.h1_archive not in {None, facts.h1_directory}
-        yield f"{facts.h1_directory}{'  of the directory, which the clients record' if other else ''}"
+        differs = facts.h1_archive not in {None, facts.h1_directory}
+        yield f"{facts.h1_directory}{'  of the directory, which the clients record' if differs else ''}"
     if facts.h1_archive is not None and facts.h1_archive != facts.h1_directory:
         yield f"{facts.h1_archive}  of the archive's entries"

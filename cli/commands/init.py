@@ -1,4 +1,4 @@
-"""`lockwarden init`: proposes a policy from what the audit of the present lock files sees."""
+"""`lockwarden init`: generate a starter policy from the current lock files."""
 
 from __future__ import annotations
 
@@ -27,16 +27,15 @@ from lockwarden.core.workspace.lock_files import load
 
 
 def init(paths: tuple[str, ...], given: GivenOptions, *, write: bool) -> int:
-    """Audit the lock files without any policy, print the proposal or write it, and return the exit code.
+    """Print or write the policy and return the exit code of `check` without a policy.
 
-    The code is that of `check` for the lock files as they are, without a policy. Raises InputError when there is a
-    policy already that writing would replace or hide, and SaveError when it cannot be written.
+    Raises InputError if writing would replace or shadow an existing policy, and SaveError if the write fails.
     """
     options = options_here(given, paths)
     runtime = process_runtime(options, paths)
     loaded = tuple(load(path, runtime.second_reader, client=options.client) for path in paths or (".",))
     complain_of(loaded)
-    lock_files = [each.lock_file for each in loaded if each.lock_file is not None]
+    lock_files = [file.lock_file for file in loaded if file.lock_file is not None]
     if not lock_files:
         return int(ExitCode.UNUSABLE_INPUT)
     target = _target(lock_files, finder_for(options, runtime)) if write else None
@@ -53,31 +52,31 @@ def init(paths: tuple[str, ...], given: GivenOptions, *, write: bool) -> int:
 
 
 def _signers(lock_files: Iterable[LockFile], finder: StandardsFinder) -> bytes:
-    """Who has signed the approvals of these lock files, as a proposal; nothing where no policy is asked about it."""
-    found: dict[bytes, bytes] = {}
+    """Generate policy blocks for the keys that signed these lock files' approvals, if any."""
+    proposals: dict[bytes, bytes] = {}
     for file in lock_files:
         approvals, verdict = finder.signed_approvals(file)
-        found.setdefault(approvals.data, signer_proposal(approvals, (verdict,)))
-    return b"\n".join(filter(None, found.values()))
+        proposals.setdefault(approvals.data, signer_proposal(approvals, (verdict,)))
+    return b"\n".join(filter(None, proposals.values()))
 
 
 def _target(lock_files: Iterable[LockFile], finder: StandardsFinder) -> Path:
-    """Where the proposal goes: to the root of the repository of all lock files, or beside the only one."""
-    folders: set[Path] = set()
+    """Place the policy in the common repository root, or next to the lock file outside a repository."""
+    directories: set[Path] = set()
     for file in lock_files:
         lock_file = Path(file.path)
         repository = finder.repository(lock_file)
         root = None if repository is None else repository.root
-        there = find_policy(lock_file, root=root, option=None, environ={}, directory=finder.directory)
-        if there is not None:
+        existing = find_policy(lock_file, root=root, option=None, environ={}, directory=finder.directory)
+        if existing is not None:
             raise InputError(
-                f"there is a policy already that counts for {file.path}: {there.path}",
+                f"there is a policy already that counts for {file.path}: {existing.path}",
                 hint="leave --write out to see the proposal, and take over from it what you want",
             )
-        folders.add(lock_file.parent.resolve() if root is None else root)
-    if len(folders) > 1:
+        directories.add(lock_file.parent.resolve() if root is None else root)
+    if len(directories) > 1:
         raise InputError(
             "the lock files lie in different repositories or folders, which no single policy can be found from",
             hint="name those of one repository, or leave --write out",
         )
-    return folders.pop() / POLICY_FILE_NAME
+    return directories.pop() / POLICY_FILE_NAME

@@ -1,4 +1,4 @@
-"""`lockwarden keys`: who signs the locked providers, and whether the keys were and are good."""
+"""`lockwarden keys`: show the signing keys of locked providers and their validity."""
 
 from __future__ import annotations
 
@@ -34,14 +34,14 @@ from lockwarden.core.workspace.lock_files import load_all
 def keys(
     paths: tuple[str, ...], given: GivenOptions, *, form: str, armor: str | None = None, recursive: bool = False
 ) -> int:
-    """Ask for the signatures of every locked release, write the keys to stdout and return the exit code.
+    """Verify the signature of every locked release, print the keys and return the exit code.
 
-    With `armor`, a fingerprint, only that key is written, as its registry offered it. Raises InputError when none did.
+    If `armor` is a fingerprint, export only that key. Raises InputError if no source published it.
     """
-    wanted = None if armor is None else read_fingerprint(armor)
-    read = options_here(given, paths, recursive=recursive)
-    # The documents of a release are read whatever is wanted, and no key lies in a package.
-    options = replace(read, platforms=PlatformChoice(wanted=frozenset()))
+    fingerprint = None if armor is None else read_fingerprint(armor)
+    parsed_options = options_here(given, paths, recursive=recursive)
+    # Keys come from release metadata, so no packages need to be downloaded.
+    options = replace(parsed_options, platforms=PlatformChoice(wanted=frozenset()))
     runtime = process_runtime(options, paths, recursive=recursive)
     loaded = load_all(paths, finder_for(options, runtime), recursive=recursive)
     complain_of(loaded.files)
@@ -51,8 +51,8 @@ def keys(
     uses = key_uses(audits)
     unusable = any(file.review is None for file in result.files)
     code = worst((code_for(unusable=unusable), code_of_signatures(audits)))
-    if wanted is not None:
-        out(_armor(uses, wanted))
+    if fingerprint is not None:
+        out(_armor(uses, fingerprint))
     elif form == "json":
         out(json_keys(result, uses, code, unknown_issuers(audits)))
     else:
@@ -61,7 +61,7 @@ def keys(
 
 
 def _armor(uses: Iterable[KeyUse], fingerprint: str) -> str:
-    """The block that a key was offered in. It may hold other keys beside it, and who made it is anybody's guess."""
+    """Return the armored block as published. It is unauthenticated and may contain other keys too."""
     for use in uses:
         if use.key.fingerprint == fingerprint:
             return shown(use.key.armor.splitlines())
@@ -78,7 +78,7 @@ def _text(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyUse]) ->
     yield from unknown_issuer_lines(unknown_issuers(audits))
     others = signings_in_run(result.reviews)
     yield from other_lines(others)
-    if not any(answer.source.is_origin for audit in audits for answer in audit.source_answers):
+    if not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
         yield from ("",) if others else ()
         yield "No key was seen: only origin registries have any of GPG; add --source direct"
         yield from ("", *standards_lines(result))
@@ -88,18 +88,18 @@ def _text(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyUse]) ->
 
 
 def _keyless(audits: Iterable[Audit]) -> Iterator[str]:
-    """Releases without a key, together where it is for the same reason. Of whom nobody heard, none is known."""
-    found: defaultdict[tuple[str, str, str], list[str]] = defaultdict(list)
+    """Group releases without a key by reason. If the registry did not respond, the key is unknown, not absent."""
+    groups: defaultdict[tuple[str, str, str], list[str]] = defaultdict(list)
     for audit in audits:
         name = f"{audit.address} {audit.version}"
         if audit.origin is None:
-            found["No key", "the configured sources for it have none", ""].append(name)
-        for answer in audit.source_answers:
-            if answer.source.is_origin and not answer.keys:
-                why, heard = why_no_key(answer), answer.outcome is Outcome.ANSWERED
-                found[("No key", why, "") if heard else ("No key known", why, answer.hint)].append(name)
-    for (what, why, hint), names in found.items():
+            groups["No key", "the configured sources for it have none", ""].append(name)
+        for result in audit.source_answers:
+            if result.source.is_origin and not result.keys:
+                reason, responded = why_no_key(result), result.outcome is Outcome.ANSWERED
+                groups[("No key", reason, "") if responded else ("No key known", reason, result.hint)].append(name)
+    for (heading, reason, hint), names in groups.items():
         yield ""
-        yield f"{what} for {', '.join(names)}: {why}"
+        yield f"{heading} for {', '.join(names)}: {reason}"
         if hint:
             yield f"  → {hint}"

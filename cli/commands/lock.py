@@ -1,4 +1,4 @@
-"""`lockwarden lock`: writes what the selection rule allows. It asks nothing and drops nothing."""
+"""`lockwarden lock`: add verified hashes without prompting. Never removes a hash."""
 
 from __future__ import annotations
 
@@ -35,10 +35,9 @@ def lock(
     diff: bool = False,
     accept_unmatched_mirror: bool = False,
 ) -> int:
-    """Audit the lock files, add every new hash, print what changed and what remains, and return the exit code.
+    """Add hashes, print the changes and return the exit code of `check` for the updated files.
 
-    The code is that of `check` for the files as they are afterwards, and never 0 where a platform that was named could
-    not be locked. With `dry_run` nothing is written, and everything is told as if it had been.
+    The code is nonzero if a requested platform could not be locked. `dry_run` gives the same result without writing.
     """
     options = options_here(given, paths, recursive=recursive)
     runtime = process_runtime(options, paths, recursive=recursive)
@@ -98,11 +97,11 @@ def _difference(review: Review, after: bytes) -> Iterator[str]:
 
 
 def _signed(review: Review) -> Iterator[str]:
-    """Whose signatures beside GPG's stand behind what is about to be written."""
+    """Describe the non-GPG signatures that cover the added hashes."""
     for address, change in review.changes.items():
         provider = review.provider(address)
-        for told in signed_additions(provider, change.add):
-            yield f"{review.lock_file.path}: {address} {provider.entry.version}: {told}"
+        for description in signed_additions(provider, change.add):
+            yield f"{review.lock_file.path}: {address} {provider.entry.version}: {description}"
 
 
 def _changes(review: Review, done: str) -> Iterator[str]:
@@ -115,12 +114,12 @@ def _changes(review: Review, done: str) -> Iterator[str]:
 
 
 def _made_of(provider: ProviderReview) -> str:
-    """That the entry is a new one, as OpenTofu would add it."""
+    """Describe an entry that OpenTofu would migrate from another registry."""
     old = provider.entry.moved_from
     if old is None:
         return ""
-    fails = "; init -lockfile=readonly fails until init has removed that one"
-    return f", as OpenTofu takes the entry for {old}{'' if provider.entry.beside_old else fails}"
+    warning = "; init -lockfile=readonly fails until init has removed that one"
+    return f", as OpenTofu takes the entry for {old}{'' if provider.entry.beside_old else warning}"
 
 
 def _beyond_first(review: Review, provider: ProviderReview, added: Iterable[Hash]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""`lockwarden organisation`: what many repositories lock, as one report."""
+"""`lockwarden organisation`: audit many repositories and produce one report."""
 
 from __future__ import annotations
 
@@ -41,20 +41,20 @@ def organisation(
     workers: int | None = None,
     scheduler: str | None = None,
 ) -> int:
-    """Audit what the repositories lock, write the report to stdout and return the exit code.
+    """Audit the repositories, print the report and return the exit code.
 
-    Raises InputError for options, for lists, and for the organisation's policy where it cannot be used; ToolError where
-    a cluster is wanted and not there; SaveError for a report's file.
+    Raises InputError for invalid options, lists or policy, ToolError if the cluster is unavailable, and SaveError if a
+    report file cannot be written.
     """
     cluster = cluster_place(workers, scheduler)
     directory = Path.cwd()
     options = read_options(given, directory=directory, current=current_platform())
-    wanted = tuple(report_file(report, ORGANISATION_REPORTS) for report in reports)
+    report_files = tuple(report_file(report, ORGANISATION_REPORTS) for report in reports)
     trusted = standards_at or HEAD
-    places = places_of(words, directory=directory, clones=None if clones is None else directory / clones)
-    # Whatever lies in a working tree under review configures nothing here, as with a base.
-    folders = [str(ref.folder) for ref in places if ref.folder is not None]
-    runtime = process_runtime(replace(options, base=trusted), folders)
+    repositories = places_of(words, directory=directory, clones=None if clones is None else directory / clones)
+    # As with --base, ignore configuration inside the working trees under review.
+    directories = [str(ref.folder) for ref in repositories if ref.folder is not None]
+    runtime = process_runtime(replace(options, base=trusted), directories)
     runtime = replace(runtime, workers=audit_workers(cluster, options.jobs))
     policy = OrganisationPolicy(_policy(options, runtime, directory))
     now = runtime.now()
@@ -66,7 +66,7 @@ def organisation(
         standards_at=trusted,
     )
     today = now.astimezone(UTC).date()
-    states = ready(read_all(places, reader), today=today, seen=SeenReleases.of_run(options, runtime))
+    states = ready(read_all(repositories, reader), today=today, seen=SeenReleases.of_run(options, runtime))
     for state in states:
         for problem in state.problems:
             if problem.severity is Severity.ERROR:
@@ -75,13 +75,13 @@ def organisation(
     result = put_together(states, run, policy_files=policy.files, standards_at=trusted)
     tables = OrganisationTables(result=result)
     out(in_form(tables, form, made=now))
-    for file in wanted:
+    for file in report_files:
         file.write(in_form(tables, file.form, made=now))
     return int(result.exit_code)
 
 
 def in_form(tables: OrganisationTables, form: str, *, made: datetime | None = None) -> str:
-    """The report in one of the forms; only the one that is asked for is imported."""
+    """Render the report, importing only the requested renderer."""
     match form:
         case "json":
             from lockwarden.core.organisation.reports.json_report import json_organisation
@@ -94,7 +94,7 @@ def in_form(tables: OrganisationTables, form: str, *, made: datetime | None = No
         case "html":
             from lockwarden.core.organisation.reports.html_page import html_organisation
 
-            style, script = (_asset(each) for each in ("organisation.css", "organisation.js"))
+            style, script = (_asset(name) for name in ("organisation.css", "organisation.js"))
             return html_organisation(tables, style=style, script=script, version=__version__, made=made)
         case _:
             from lockwarden.core.organisation.reports.text import text_organisation
@@ -103,12 +103,11 @@ def in_form(tables: OrganisationTables, form: str, *, made: datetime | None = No
 
 
 def _asset(name: str) -> str:
-    """A file of the page, such as its style, that is installed with the program."""
     return (resources.files("lockwarden.cli") / name).read_text("utf-8")
 
 
 def _policy(options: AuditOptions, runtime: Runtime, directory: Path) -> FoundPolicy | None:
-    """The organisation's policy, which the operator names. Raises PolicyError and InputError."""
+    """Load the organisation-wide policy, if one is set. Raises PolicyError or InputError."""
     named = named_policy(options.policy, runtime.environ)
     if named is None:
         return None
@@ -119,7 +118,7 @@ def _policy(options: AuditOptions, runtime: Runtime, directory: Path) -> FoundPo
             f"{chosen_by}: {text} lies in the working tree of a repository that is looked at, and others may change it",
             hint="keep the organisation's policy outside of the clones",
         )
-    found = read_named(path, text, chosen_by, in_reach=False)
-    if found is None:
+    policy = read_named(path, text, chosen_by, in_reach=False)
+    if policy is None:
         raise not_there(text, chosen_by)
-    return found
+    return policy

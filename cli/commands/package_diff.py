@@ -1,4 +1,4 @@
-"""`lockwarden package-diff`: two packages of providers, member by member. Nothing is asked, and nothing is unpacked."""
+"""`lockwarden package-diff`: compare two provider packages offline, without extracting them."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class _Pair(Struct, frozen=True):
 
 
 def diff_packages(before: str, after: str, *, form: str) -> int:
-    """Print what differs; the exit code is 0 for the same bytes and 1 for others. Raises InputError."""
+    """Print the diff. Return 0 if the archives are identical, otherwise 1. Raises InputError."""
     pair = run_to_end(_looked_into(before, after))
     diff = package_diff(pair.before.tree, pair.after.tree)
     code = code_for(objected=pair.relation is not PackageRelation.SAME_BYTES)
@@ -54,10 +54,10 @@ async def _one(name: str, store: PackageStore) -> LookedInto:
     try:
         if name.startswith(f"{ZH}:"):
             zh = Hash.parse(name)
-            kept = await store.read(zh, lambda file, stop: look_into(file, zh, name, stop))
-            if kept is None:
+            cached = await store.read(zh, lambda file, stop: look_into(file, zh, name, stop))
+            if cached is None:
                 raise InputError(f"{name} is not among the packages that are kept", hint=_HINT)
-            return kept
+            return cached
         return look_into_path(Path(name), name)
     except InvalidHashError as error:
         raise InputError(error.message, hint=_HINT) from error
@@ -70,11 +70,11 @@ async def _one(name: str, store: PackageStore) -> LookedInto:
 
 def _lines(pair: _Pair, diff: PackageDiff) -> Iterator[str]:
     yield pair.relation.label
-    for sign, each in (("-", pair.before), ("+", pair.after)):
-        yield f"  {sign} {each.zh}, {each.size} bytes"
-        yield f"    {each.facts.h1_directory or 'no h1 can be claimed for it'}"
-        for oddity in each.facts.oddities:
-            yield f"    ▲ {oddity.message}"
+    for sign, package in (("-", pair.before), ("+", pair.after)):
+        yield f"  {sign} {package.zh}, {package.size} bytes"
+        yield f"    {package.facts.h1_directory or 'no h1 can be claimed for it'}"
+        for anomaly in package.facts.oddities:
+            yield f"    ▲ {anomaly.message}"
     yield from package_lines(diff)
 
 
@@ -82,7 +82,7 @@ def _json(pair: _Pair, diff: PackageDiff, code: ExitCode) -> str:
     from lockwarden.core.reports.json.provider_diff import ComparedArchiveJson, json_provider_diff
 
     packages = [
-        ComparedArchiveJson.of(each.tree.name, each.zh, each.size, each.facts.h1_directory)
-        for each in (pair.before, pair.after)
+        ComparedArchiveJson.of(package.tree.name, package.zh, package.size, package.facts.h1_directory)
+        for package in (pair.before, pair.after)
     ]
     return json_provider_diff(packages[0], packages[1], diff, pair.relation, code, version=__version__)

@@ -1,4 +1,4 @@
-"""`lockwarden resolve`: shows what each side of a lock file in conflict locks, and writes what is confirmed of it."""
+"""`lockwarden resolve`: merge conflicting lock files, keeping only confirmed hashes."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 
 
 class _File(Struct, kw_only=True):
-    """One file of the run, as far as it has come."""
+    """The progress of resolving one lock file."""
 
     path: str
     conflict: ConflictedLockFile | None = None
@@ -64,9 +64,9 @@ def resolve(
     form: str,
     recursive: bool = False,
 ) -> int:
-    """Show what the files are resolved to, or write it, and return the exit code, which is that of `check` afterwards.
+    """Print or write the resolved files and return the exit code of `check` for them.
 
-    Raises InputError for choices that cannot be, and for a policy or approvals that cannot be used.
+    Raises InputError for an invalid `--take`, policy or approvals file.
     """
     options = options_here(given, paths, recursive=recursive)
     choices = choices_from(take)
@@ -83,55 +83,55 @@ def resolve(
         if write and file.made is not None and file.made.after is not None:
             _write(file)
     code = worst(file.exit_code for file in files)
-    told = _lines(files, write=write)
-    out(_json(files, result, code) if form == "json" else bounded_text(map(printed, told), MAX_SIZE))
+    lines = _lines(files, write=write)
+    out(_json(files, result, code) if form == "json" else bounded_text(map(printed, lines), MAX_SIZE))
     return int(code)
 
 
 def _found(paths: tuple[str, ...], options: AuditOptions, runtime: Runtime, *, recursive: bool) -> Iterator[_File]:
-    """The lock files, each with the sides that stand in it; what is wrong with one is told, and stops no other."""
-    found = search(paths, finder_for(options, runtime), None, recursive=recursive)
-    tell_left_out(found.left_out)
+    """Yield each lock file with its conflict, if any. Report unreadable files and continue."""
+    discovered = search(paths, finder_for(options, runtime), None, recursive=recursive)
+    tell_left_out(discovered.left_out)
     seen: set[str] = set()
-    for each in found.in_sight:
-        file = _File(path=each if isinstance(each, str) else each.path)
+    for entry in discovered.in_sight:
+        file = _File(path=entry if isinstance(entry, str) else entry.path)
         try:
-            if not isinstance(each, str):
-                raise each
+            if not isinstance(entry, str):
+                raise entry
             file.conflict = find_conflict(
-                Path(each), runtime.second_reader, environ=runtime.environ, client=options.client
+                Path(entry), runtime.second_reader, environ=runtime.environ, client=options.client
             )
-            file.path = str(file_of(Path(each)))
+            file.path = str(file_of(Path(entry)))
             if (real := os.path.realpath(file.path)) in seen:
-                continue  # by another name
+                continue  # Same file through a different path.
             seen.add(real)
         except LockFileError as error:
             file.path, file.problems = error.path, problems_of(error)
             for problem in file.problems:
-                at = "lockwarden" if problem.line is None else f"{error.path}:{problem.line}"
-                complain(problem.message, hint=problem.hint, prefix=f"{at}: {problem.severity}: ")
+                location = "lockwarden" if problem.line is None else f"{error.path}:{problem.line}"
+                complain(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
         yield file
 
 
 def _held_to_head(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> Runtime:
-    """The runtime without what a merge that goes on has brought: what configures the run is then that of HEAD.
+    """During a merge, read configuration from HEAD so that incoming changes cannot affect the audit.
 
-    Raises InputError as with a base.
+    Raises InputError in the same cases as `--base`.
     """
     unfinished = [file.path for file in files if file.conflict is not None and file.conflict.is_unfinished]
     if not unfinished:
         return runtime
-    held = guarded_runtime(replace(options, base=HEAD), unfinished)
-    for words in held.notes:
-        complain(words, prefix="lockwarden: note: ")
-    usable = None if runtime.cache_folder is None else held.cache_folder
-    return replace(held, second_reader=runtime.second_reader, cache_folder=usable)
+    guarded = guarded_runtime(replace(options, base=HEAD), unfinished)
+    for note in guarded.notes:
+        complain(note, prefix="lockwarden: note: ")
+    usable = None if runtime.cache_folder is None else guarded.cache_folder
+    return replace(guarded, second_reader=runtime.second_reader, cache_folder=usable)
 
 
 def _audited(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> RunResult:
-    """The sides of all files as reviews, each release audited once."""
+    """Review both sides of every conflict, auditing each release once."""
     finder = finder_for(options, runtime)
-    loaded = [one for file in files if file.conflict is not None for one in sides_to_audit(file.conflict, finder)]
+    loaded = [side for file in files if file.conflict is not None for side in sides_to_audit(file.conflict, finder)]
     within_limits(loaded)
     return run_audits(loaded, options, runtime)
 
@@ -185,10 +185,10 @@ def _lines(files: Iterable[_File], *, write: bool) -> Iterator[str]:
 def _json(files: Iterable[_File], result: RunResult, code: ExitCode) -> str:
     from lockwarden.core.conflicts.json_report import ResolvedFileJson, json_resolution
 
-    told: dict[str, ResolvedFileJson] = {}
+    by_path: dict[str, ResolvedFileJson] = {}
     for file in files:
         if file.made is None:
-            told[file.path] = ResolvedFileJson.without(file.path, file.problems)
+            by_path[file.path] = ResolvedFileJson.without(file.path, file.problems)
         else:
-            told[file.path] = ResolvedFileJson.of(file.made, written=file.written, problems=file.problems)
-    return json_resolution(result, told, code, version=__version__)
+            by_path[file.path] = ResolvedFileJson.of(file.made, written=file.written, problems=file.problems)
+    return json_resolution(result, by_path, code, version=__version__)

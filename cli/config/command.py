@@ -1,4 +1,4 @@
-"""`lockwarden config`: what the CLI configuration says, from where, and who serves a provider. It asks no server."""
+"""`lockwarden config`: show the effective CLI configuration and each provider's installation methods."""
 
 from __future__ import annotations
 
@@ -44,21 +44,23 @@ def config(
     token_host: tuple[str, ...],
     client: str | None = None,
 ) -> int:
-    """Print it and return the exit code: 1 for errors in it and for providers that nothing serves, 2 when a file of it
-    cannot be read, 3 when a registry was to be asked and did not answer. Raises InputError.
+    """Print the configuration and return the exit code. Raises InputError.
+
+    The code is 1 for configuration errors or a provider with no installation method, 2 for an unreadable file, and 3 if
+    a registry queried by `--ask` did not respond.
     """
     settings_here()
     options = _options(insecure_http, token_host)
     local = tuple(_here())
     detected = next((file.lock_file.client for file in local if file.lock_file is not None), Client.OPENTOFU)
     selected = Client(client or detected)
-    asked = tuple(ProviderAddress.parse(text, default_registry=selected.default_registry) for text in addresses)
+    requested = tuple(ProviderAddress.parse(text, default_registry=selected.default_registry) for text in addresses)
     configured = Configured.of(replace(Surroundings.of_process(environment()), client=selected))
-    loaded = () if asked else local
+    loaded = () if requested else local
     complain_of(loaded)
     tell(diagnostic for diagnostic in configured.config.diagnostics if diagnostic.unreadable)
-    locked = (entry.address for each in loaded if each.lock_file is not None for entry in each.lock_file.providers)
-    providers = tuple(_served(configured, asked or locked))
+    locked = (entry.address for file in loaded if file.lock_file is not None for entry in file.lock_file.providers)
+    providers = tuple(_served(configured, requested or locked))
     registries = run_to_end(_registries(configured, options)) if ask else ()
     report = ConfigReport(
         lines=describe(_facts(configured)),
@@ -84,7 +86,6 @@ def _options(insecure_http: tuple[str, ...], token_host: tuple[str, ...]) -> Aud
 
 
 def _here() -> Iterator[Loaded]:
-    """The lock file of the current folder, when it has one."""
     if os.path.lexists(LOCK_FILE_NAME):
         yield load(".", SecondReader())
 
@@ -107,7 +108,6 @@ def _served(configured: Configured, addresses: Iterable[ProviderAddress]) -> Ite
 
 
 async def _registries(configured: Configured, options: AuditOptions) -> tuple[AskedRegistry, ...]:
-    """Ask the registry of every OCI mirror for its repositories."""
     mirrors = [method for method in configured.installation.methods if isinstance(method, OciMirror)]
     async with audit_runner(options, own_runtime(environment(), configured), ignore) as runner:
         return tuple([await _registry(runner, mirror) for mirror in mirrors])
@@ -116,14 +116,14 @@ async def _registries(configured: Configured, options: AuditOptions) -> tuple[As
 async def _registry(runner: AuditRunner, mirror: OciMirror) -> AskedRegistry:
     template = mirror.template.text
     try:
-        found = await runner.repositories(mirror.template)
+        repositories = await runner.repositories(mirror.template)
     except NotThereError as error:
         return AskedRegistry(template=template, offered=False, answered=True, detail=error.message, hint=error.hint)
     except SourceError as error:
         return AskedRegistry(template=template, offered=False, answered=False, detail=error.message, hint=error.hint)
-    names = tuple(f"{repository.domain}/{repository.path}" for repository in found)
-    fitting = "1 repository that fits" if len(names) == 1 else f"{len(names)} repositories that fit"
-    detail = f"the registry has {fitting}"
+    names = tuple(f"{repository.domain}/{repository.path}" for repository in repositories)
+    summary = "1 repository that fits" if len(names) == 1 else f"{len(names)} repositories that fit"
+    detail = f"the registry has {summary}"
     return AskedRegistry(template=template, offered=True, answered=True, detail=detail, repositories=names)
 
 
@@ -136,7 +136,7 @@ def _code(
     diagnostics = configured.config.diagnostics
     return code_for(
         unusable=any(diagnostic.unreadable for diagnostic in diagnostics)
-        or any(each.lock_file is None for each in loaded),
+        or any(file.lock_file is None for file in loaded),
         objected=any(diagnostic.severity is Severity.ERROR for diagnostic in diagnostics)
         or not all(provider.served for provider in providers),
         incomplete=not all(registry.answered for registry in registries),

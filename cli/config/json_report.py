@@ -1,4 +1,4 @@
-"""What `lockwarden config` found as JSON, `lockwarden.config/1`; no secret is in it."""
+"""The `lockwarden.config/1` JSON report. It contains no secrets."""
 
 from __future__ import annotations
 
@@ -15,36 +15,34 @@ from lockwarden.core.values.origins import Origin, OriginKind
 
 
 class OriginJson(Struct, frozen=True, kw_only=True):
-    """Where a setting stands."""
+    """Where a setting is defined."""
 
     kind: OriginKind
     name: str
-    """The path of the file, or the name of the variable; empty for a default."""
+    """File path or environment variable name. Empty for a default."""
     line: int | None
-    """From 1; null for the whole file and for what is no file."""
+    """Line number, starting at 1. Null for a whole file or an origin that is not a file."""
 
     @classmethod
     def of(cls, origin: Origin) -> Self:
-        """The place of one setting."""
         return cls(kind=origin.kind, name=origin.name, line=origin.line or None)
 
 
 class SettingJson(Struct, frozen=True, kw_only=True):
-    """One fact about the configuration, for people to read."""
+    """One human-readable configuration entry."""
 
     section: Section
     name: str
-    """What it is about: the place of an installation method from 1, a setting, a host, a severity."""
+    """A setting name, host, severity or 1-based position of an installation method."""
     value: str
-    """A text whose words may change."""
+    """Display text. The wording may change between releases."""
     origin: OriginJson | None
-    """Null where the value itself is the place."""
+    """Null if the value is itself a location."""
     hint: str
-    """What to do about a problem; may be empty."""
+    """How to fix the problem. May be empty."""
 
     @classmethod
     def of(cls, line: DescribedLine) -> Self:
-        """One line of a section."""
         return cls(
             section=line.section,
             name=line.name,
@@ -62,36 +60,33 @@ class OverrideJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, override: Setting[str] | None) -> Self | None:
-        """None where the provider has no such entry."""
         return None if override is None else cls(folder=override.value, origin=OriginJson.of(override.origin))
 
 
 class MethodJson(Struct, frozen=True, kw_only=True):
-    """An installation method, and whether it is asked for the provider."""
+    """An installation method and whether it matches the provider."""
 
     method: str
-    """What it is and where it stands, in words."""
+    """Description of the method and where it is defined."""
     origin: OriginJson
     serves: bool
 
     @classmethod
     def of(cls, served: ServedBy) -> Self:
-        """One method and one provider."""
         return cls(method=served.words, origin=OriginJson.of(served.method.origin), serves=served.serves)
 
 
 class ServedProviderJson(Struct, frozen=True, kw_only=True):
-    """Who serves one provider. Without a method that serves it and without an override, no client can install it."""
+    """How a provider is installed. It cannot be installed without a matching method or an override."""
 
     address: str
     dev_override: OverrideJson | None
-    """The build that replaces it, which comes before all methods and whatever the lock file says."""
+    """Local build that takes precedence over all methods and the lock file."""
     methods: list[MethodJson]
-    """Every installation method, in the clients' order."""
+    """All installation methods, in the order that `init` tries them."""
 
     @classmethod
     def of(cls, provider: ServedProvider) -> Self:
-        """One provider with all methods."""
         return cls(
             address=str(provider.address),
             dev_override=OverrideJson.of(provider.override),
@@ -100,24 +95,23 @@ class ServedProviderJson(Struct, frozen=True, kw_only=True):
 
 
 class RegistryJson(Struct, frozen=True, kw_only=True):
-    """What the registry of an OCI mirror answered to the question for its repositories."""
+    """The result of listing the repositories of an OCI mirror."""
 
     template: str
-    """The repository template of the mirror, as it is written."""
+    """The mirror's repository template, as configured."""
     answered: bool
-    """Whether it is known if the registry offers a list; false when it could not be asked."""
+    """False if the registry could not be queried."""
     offers_a_list: bool
-    """Whether it gave one; many public registries do not."""
+    """Whether the registry returned a repository list. Many public registries do not."""
     detail: str
-    """A sentence about it."""
+    """Human-readable description of the result."""
     hint: str
-    """What to do when it did not answer; may be empty."""
+    """What to do if the query failed. May be empty."""
     repositories: list[str]
-    """Those whose names the template could lead to, as REGISTRY/PATH. One may be missing."""
+    """Repositories that match the template, as REGISTRY/PATH. The list may be incomplete."""
 
     @classmethod
     def of(cls, registry: AskedRegistry) -> Self:
-        """The answer of one registry."""
         return cls(
             template=registry.template,
             answered=registry.answered,
@@ -129,23 +123,26 @@ class RegistryJson(Struct, frozen=True, kw_only=True):
 
 
 class ConfigJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden config --format json` writes. Members may be added; none is removed or changes its meaning
-    within version 1. No secret is in it."""
+    """Output of `lockwarden config --format json`.
+
+    It contains no secrets. Within version 1, fields may be added but are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.config/1"] = "lockwarden.config/1"
     exit_code: ExitCode
-    """0 nothing to object to, 1 errors in the configuration or a provider that nothing serves, 2 a file cannot be read,
-    3 a registry was to be asked and did not answer."""
+    """0: passed. 1: configuration errors, or a provider has no installation method. 2: a file is unreadable. 3: a
+    registry did not respond.
+    """
     settings: list[SettingJson]
-    """Everything that was found, section by section."""
+    """All settings, ordered by section."""
     providers: list[ServedProviderJson]
-    """The providers that were named, or those of the current folder's lock file."""
+    """The requested providers, or those in the current directory's lock file."""
     registries: list[RegistryJson]
-    """The registries of OCI mirrors; empty without --ask."""
+    """OCI mirror registries. Empty without --ask."""
 
 
 def as_json(report: ConfigReport) -> str:
-    """The whole report as one JSON object, indented and plain ASCII, with a line feed at the end."""
+    """Render the report as indented ASCII JSON with a trailing newline."""
     document = ConfigJson(
         exit_code=report.exit_code,
         settings=[SettingJson.of(line) for line in report.lines],

@@ -1,4 +1,4 @@
-"""`lockwarden settings`: the settings file with everything that it may say, as comments; or where it is."""
+"""`lockwarden settings`: print a settings template or the path of the settings file."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ _SCREENS: Final = {
 
 
 def settings(*, path: bool) -> int:
-    """Print it and return the exit code. Raises InputError for what is wrong with the user's settings."""
+    """Print the template, or print the path and validate the file. Raises InputError for invalid settings."""
     if path:
         from lockwarden.cli.shared.appearance import check_look
 
@@ -61,7 +61,6 @@ def settings(*, path: bool) -> int:
 
 
 def _keys() -> str:
-    """A line for everything that a key can be chosen for, with the key that it has and what it does."""
     from lockwarden.tui.keymap import BY_NAME
 
     lines, last = [], ""

@@ -1,4 +1,4 @@
-"""What `lockwarden config` found, as lines for people; no secret is in it."""
+"""The text report of `lockwarden config`. It contains no secrets."""
 
 from __future__ import annotations
 
@@ -17,37 +17,33 @@ _REPOSITORIES_SHOWN: Final = 50
 
 
 class ServedProvider(Struct, frozen=True, kw_only=True):
-    """One provider: every method, and whether it is asked."""
+    """A provider and the installation methods that match it."""
 
     address: ProviderAddress
     methods: tuple[ServedBy, ...]
     override: Setting[str] | None
-    """The folder that `dev_overrides` names for it, which comes before all methods."""
+    """The `dev_overrides` directory, which takes precedence over all methods."""
 
     @property
     def served(self) -> bool:
-        """Whether the clients can get it at all."""
         return self.override is not None or any(method.serves for method in self.methods)
 
 
 class AskedRegistry(Struct, frozen=True, kw_only=True):
-    """What the registry of an OCI mirror answered to the question for its repositories."""
+    """The result of listing the repositories of an OCI mirror."""
 
     template: str
     offered: bool
-    """Whether it gave a list."""
+    """Whether the registry returned a repository list."""
     answered: bool
-    """Whether it is known if it offers a list."""
+    """False if the registry could not be queried."""
     detail: str
     hint: str = ""
-    """What to do when it did not answer; may be empty."""
     repositories: tuple[str, ...] = ()
-    """Those that the template could lead to."""
+    """Repositories that match the template."""
 
 
 class ConfigReport(Struct, frozen=True, kw_only=True):
-    """Everything that the command tells."""
-
     lines: tuple[DescribedLine, ...]
     providers: tuple[ServedProvider, ...]
     registries: tuple[AskedRegistry, ...]
@@ -55,13 +51,13 @@ class ConfigReport(Struct, frozen=True, kw_only=True):
 
 
 def text_lines(report: ConfigReport) -> Iterator[str]:
-    """Section by section, with the place of every setting behind it."""
+    """Yield the settings by section, each followed by its origin."""
     for number, (section, described) in enumerate(groupby(report.lines, key=lambda line: line.section)):
         yield from ("",) if number else ()
         yield _title(section.label)
         for line in described:
-            place = f"  [{line.origin}]" if line.origin is not None else ""
-            yield f"  {line.name}: {line.value}{place}"
+            location = f"  [{line.origin}]" if line.origin is not None else ""
+            yield f"  {line.name}: {line.value}{location}"
             yield from (f"    → {line.hint}",) if line.hint else ()
     if report.providers:
         yield from ("", "Who serves")

@@ -1,4 +1,4 @@
-"""The commands that audit without a screen, and write nothing but reports; `check` is in `check_command`."""
+"""Declarations of the reporting commands other than `check`."""
 
 from __future__ import annotations
 
@@ -44,12 +44,12 @@ def organisation(
     scheduler: str | None,
     **given: object,
 ) -> int:
-    """Audit what many repositories have committed.
+    """Audit the committed lock files of many repositories.
 
-    Each provider version is audited once, and the result is one report.
+    Each provider version is audited once, and the results are combined in one report.
 
-    LIST has one repository a line, as NAME or NAME@REVISION; FOLDER holds clones, bare or with working trees, or is
-    one; PATTERN is quoted, as in "clones/*/infra". Without a revision it is HEAD. Nothing is fetched.
+    LIST is a file with one NAME or NAME@REVISION per line (default revision: HEAD). DIR is a clone, which may be bare,
+    or a directory of clones. PATTERN is a quoted glob such as "clones/*/infra". Lockwarden does not run `git fetch`.
     """
     from lockwarden.cli.commands.organisation import organisation
     from lockwarden.core.audit.options import given_options
@@ -74,10 +74,10 @@ def organisation(
 @click.option("-o", "--output", required=True, metavar="FILE", type=click.Path(), help="The file to write.")
 @click.option("--sign-key", metavar="KEY", type=click.Path(), help="Sign it with this SSH key, into FILE.sig.")
 def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str | None, **given: object) -> int:
-    """Audit lock files and write the evidence to a file.
+    """Save audit evidence for use without a network.
 
-    From such a bundle “check --evidence FILE” gives the same verdicts on a machine without a network. It holds no
-    secrets and no paths of this machine. Sign it: without a signature only little of it can be verified again.
+    `lockwarden check --evidence FILE` reproduces the verdicts offline. A bundle contains no secrets or local paths.
+    Sign it, because most of an unsigned bundle cannot be verified.
     """
     from lockwarden.cli.commands.bundle import bundle
     from lockwarden.core.audit.options import given_options
@@ -116,10 +116,10 @@ def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, 
 def compare_registries(
     paths: tuple[str, ...], hosts: tuple[str, ...], form: str, recursive: bool, **given: object
 ) -> int:
-    """Compare the locked versions at two registries.
+    """Compare locked versions between two registries.
 
-    Compared are packages, signers and platforms, and which of the locked hashes hold at both. The exit code is 0 where
-    both are the same, 1 where they are not, and 3 where one could not be asked.
+    Shows differences in packages, signers and platforms, and which locked hashes are valid at both. Exits with 0 if the
+    registries match, 1 if they differ, and 3 if one could not be queried.
     """
     from lockwarden.cli.commands.compare_registries import compare_registries
     from lockwarden.core.audit.options import given_options

@@ -1,4 +1,4 @@
-"""The command that most jobs run, apart from all others: their options would only cost it time."""
+"""Declaration of `check`, in its own module so that it can start without loading the other commands."""
 
 from __future__ import annotations
 
@@ -75,7 +75,11 @@ def check(
     journals: tuple[str, ...],
     **given: object,
 ) -> int:
-    """Audit lock files; the exit code is the result."""
+    """Verify every locked hash and print a report.
+
+    PATH is a lock file or its directory (default: the current directory). Exits with 0 if the check passed, 1 for
+    findings, 2 for invalid input, and 3 if verification was incomplete.
+    """
     from lockwarden.cli.commands.check import check
     from lockwarden.core.audit.options import given_options
 

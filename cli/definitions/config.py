@@ -1,4 +1,4 @@
-"""The commands that tell about this installation: its configuration, its settings, its commands."""
+"""Declarations of the configuration and help commands."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ def config(
     token_host: tuple[str, ...],
     client: str | None,
 ) -> int:
-    """Show what your CLI configuration means.
+    """Show the Terraform or OpenTofu CLI configuration.
 
-    Each setting with its file and line, and which installation method serves each provider. ADDRESS is a provider's
-    address; without one, the providers of the current folder's lock file are shown. No server is asked, and secrets are
-    replaced.
+    Lists each setting with its file and line, and the installation methods that match each provider. ADDRESS is a
+    provider address (default: the providers in the current directory's lock file). Secrets are redacted. Only `--ask`
+    uses the network.
     """
     from lockwarden.cli.config.command import config
 
@@ -42,10 +42,10 @@ def config(
 @click.command()
 @click.option("--path", is_flag=True, help="Print where your settings are instead, and check them.")
 def settings(path: bool) -> int:
-    """Print a settings file, explained and commented out.
+    """Print a template for Lockwarden's settings file.
 
-    Settings say how things look, which keys do what, and where audits ask by default. Nothing in a repository under
-    review is read as settings.
+    Settings control appearance, key bindings, and default sources and platforms. They are never read from the
+    repository under review.
     """
     from lockwarden.cli.config.settings import settings
 
@@ -73,7 +73,7 @@ def completion(ctx: click.Context, shell: str) -> int:
 @click.argument("words", metavar="[COMMAND]", nargs=-1)
 @click.pass_context
 def help_(ctx: click.Context, words: tuple[str, ...]) -> int:
-    """Show the help of a command, as COMMAND --help does."""
+    """Show help for a command."""
     from lockwarden.cli.shared.output import out
 
     context = ctx.find_root()

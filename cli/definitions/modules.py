@@ -1,4 +1,4 @@
-"""The commands about modules."""
+"""Declarations of the module commands."""
 
 from __future__ import annotations
 
@@ -29,11 +29,11 @@ def modules(
     write: bool,
     **given: object,
 ) -> int:
-    """List the module calls, and how far each is pinned.
+    """List, lock and pin module sources.
 
-    DIR is a root module. Where there is a module lock, the calls are compared with it. Only --resolve, --lock,
-    --compare, --diff and --pin ask servers; nothing is ever run. With --pin, arguments such as module.network name
-    calls: without any, all are pinned.
+    DIR is a root module. Calls are compared with the module lock if there is one. Only `--resolve`, `--lock`,
+    `--compare`, `--diff` and `--pin` use the network, and module code is never run. `--pin` applies to all calls unless
+    you name some, such as `module.network`.
     """
     from lockwarden.cli.modules.command import modules
     from lockwarden.cli.modules.pin import pin_modules
@@ -51,11 +51,11 @@ def modules(
 @click.option("--no-cache", is_flag=True, help="Neither use nor keep packages in the user's cache.")
 @host_options
 def get(source: str, folder: str, **given: object) -> int:
-    """Download the module package of an oci:// address.
+    """Download a module package from an OCI registry.
 
-    DIR must not be there yet, or be empty. It gets what the client would install, checked by its digests; nothing
-    outside of DIR is written, and nothing is left behind after an error. The exit code is 1 where the registry does not
-    have it or the client would refuse it, and 3 where the registry did not answer.
+    Verifies the package's digests and unpacks it into DIR, which must be empty or not exist. No files are unpacked
+    outside DIR or left behind after an error. Exits with 1 if the package is missing or OpenTofu would reject it, and 3
+    if the registry did not respond.
     """
     from lockwarden.cli.modules.get import get
     from lockwarden.core.audit.options import given_options

@@ -1,4 +1,4 @@
-"""The commands about packages of providers that are on this machine."""
+"""Declarations of the commands that work on local provider packages."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lockwarden.cli.shared.options import format_option
 def hash_(packages: tuple[str, ...]) -> int:
     """Compute the zh and h1 hashes of packages.
 
-    FILE is a zip archive. DIR is a folder with the files of a package, which has no zh.
+    FILE is a zip archive. DIR is an unpacked package, which has only an h1 hash.
     """
     from lockwarden.cli.commands.hash import hash_packages
 
@@ -26,8 +26,8 @@ def hash_(packages: tuple[str, ...]) -> int:
 def package_diff(before: str, after: str, form: str) -> int:
     """Compare two packages, file by file.
 
-    Each is a zip archive, or the zh of a package that the cache has kept. No server is asked and nothing is unpacked.
-    The exit code is 0 for the same bytes, 1 for different ones.
+    Each argument is a zip archive or the zh hash of a cached package. Nothing is downloaded or extracted. Exits with 0
+    if the archives are identical and 1 if they differ.
     """
     from lockwarden.cli.commands.package_diff import diff_packages
 
@@ -38,9 +38,9 @@ def package_diff(before: str, after: str, form: str) -> int:
 @click.option("--clear", is_flag=True, help="Remove everything that is kept.")
 @click.option("--clear-packages", is_flag=True, help="Remove the packages and keep what is known of them.")
 def cache(clear: bool, clear_packages: bool) -> int:
-    """Show what is kept of packages, and where; or clear it.
+    """Show or clear the package cache.
 
-    Nothing is lost that could not be fetched and computed again.
+    After the cache is cleared, packages are downloaded and hashed again as needed.
     """
     from lockwarden.cli.commands.cache import cache
 

@@ -1,4 +1,4 @@
-"""The commands about the metadata of a whole provider registry."""
+"""Declarations of the commands for registry operators."""
 
 from __future__ import annotations
 
@@ -95,14 +95,12 @@ _AUDIT: Final = (
 
 
 def metadata_audit_options(command: _Command) -> _Command:
-    """Give a command the options of an audit of metadata, but for those about its report."""
     for option in reversed(_AUDIT):
         command = option(command)
     return command
 
 
 def backfill_options(command: _Command) -> _Command:
-    """Give a command the options of a backfill."""
     for option in reversed(_BACKFILL):
         command = option(command)
     return command
@@ -110,17 +108,17 @@ def backfill_options(command: _Command) -> _Command:
 
 @click.group()
 def registry() -> None:
-    """Work on the metadata of a whole provider registry."""
+    """Audit or backfill a provider registry's metadata."""
 
 
 @registry.command("backfill")
 @click.argument("folder", metavar="METADATA_DIR", type=click.Path())
 @backfill_options
 def registry_backfill(folder: str, **given: object) -> int:
-    """Fill the h1 hashes and sizes that a registry's metadata files lack: plan, run, apply.
+    """Add missing h1 hashes and sizes to registry metadata.
 
-    Each package is fetched, compared with the digest that the file has, and hashed. Results go to a journal, and from
-    there into the files; nothing that is there is ever written over. The same command goes on after any end.
+    Downloads each package, verifies it against the recorded checksum and computes its h1. Results go to a journal and
+    then to the metadata files. Existing values are never overwritten. Run the same command again to resume.
     """
     from msgspec import convert
 
@@ -134,9 +132,10 @@ def registry_backfill(folder: str, **given: object) -> int:
 @metadata_audit_options
 @report_options
 def registry_audit(place: str, **given: object) -> int:
-    """Audit a registry's metadata files: form, hashes, versions, keys, and what they say of each other.
+    """Check registry metadata for errors.
 
-    URL is that of one metadata file, or of an archive of the registry's repository.
+    Validates format, hashes, versions, keys and consistency between files. URL points to one metadata file or an
+    archive of the registry's repository.
     """
     from msgspec import convert
 

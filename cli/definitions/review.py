@@ -1,4 +1,4 @@
-"""The commands that open the review: on the screen, in a browser, and on the built-in world."""
+"""Declarations of the commands that open the TUI."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lockwarden.cli.shared.options import (
 
 
 class _Review(click.Command):
-    """The command without a name: it stands for itself as `lockwarden [PATH]...`."""
+    """The default command, invoked as `lockwarden [PATH]...`."""
 
     def format_usage(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         program = ctx.parent.command_path if ctx.parent is not None else ctx.command_path
@@ -48,7 +48,7 @@ def review_(
     in_browser: bool,
     **given: object,
 ) -> int:
-    """Open the review of each PATH, from a list where there are several; without a terminal, print it."""
+    """Review lock files in the TUI, or print a report if there is no terminal."""
     from lockwarden.cli.interactive.review import review
     from lockwarden.core.audit.options import given_options
 
@@ -62,10 +62,10 @@ def review_(
 @click.option("--write", is_flag=True, help="Let the review write what is decided.")
 @click.option("--demo", "of_demo", is_flag=True, help="Show the built-in provider world.")
 def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
-    """Show the review in a browser of this machine.
+    """Open the TUI in a local browser.
 
-    It listens on 127.0.0.1 only, at an address that is printed and is good for one visit. Without --write nothing is
-    written. It needs the extra “serve”.
+    Listens on 127.0.0.1 only and prints a single-use link. Read-only unless you pass `--write`. Requires the `serve`
+    extra.
     """
     from lockwarden.cli.interactive.serve import DEMO, serve
 
@@ -73,14 +73,14 @@ def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
         raise click.UsageError("the demo is shown as it is: --demo stands alone, but for --port")
     if of_demo:
         return serve(DEMO, port=port, write=True)
-    review_.make_context("lockwarden", list(words))  # what is wrong usage is told here, not in the browser
+    review_.make_context("lockwarden", list(words))  # Report usage errors here, not in the browser.
     return serve(words, port=port, write=write)
 
 
 @click.command()
 @click.option("--in-browser", is_flag=True, hidden=True)
 def demo(in_browser: bool) -> int:
-    """Open the review on a built-in provider world."""
+    """Try Lockwarden offline on sample providers."""
     from lockwarden.cli.interactive.demo import demo
 
     return demo(in_browser=in_browser)

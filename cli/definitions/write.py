@@ -1,4 +1,4 @@
-"""The commands that write the files of a repository: lock files, policies and signatures."""
+"""Declarations of the commands that write lock files, policies and signatures."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ from lockwarden.cli.shared.options import (
 def lock(
     paths: tuple[str, ...], recursive: bool, dry_run: bool, diff: bool, accept_unmatched_mirror: bool, **given: object
 ) -> int:
-    """Add the hashes that the client itself would record.
+    """Add missing hashes to lock files.
 
-    Only those that nothing speaks against. It asks no questions and drops nothing; the exit code is that of check for
-    the files as they are afterwards, or with --dry-run would be.
+    Adds the hashes that Terraform or OpenTofu would record, if they pass the audit and your policy. Never prompts or
+    removes hashes. The exit code is that of `check` on the updated files, also with `--dry-run`.
     """
     from lockwarden.cli.commands.lock import lock
     from lockwarden.core.audit.options import given_options
@@ -64,12 +64,10 @@ def lock(
 def resolve(
     paths: tuple[str, ...], take: tuple[str, ...], write: bool, form: str, recursive: bool, **given: object
 ) -> int:
-    """Resolve lock files with merge conflict markers.
+    """Resolve merge conflicts in lock files.
 
-    Or with several blocks of one provider.
-
-    Each side is shown with its verdicts. What is written of a provider is of one version, and holds what is confirmed
-    of the hashes that any side has, and nothing else. The exit code is that of check for the resolved files.
+    Handles conflict markers and duplicate provider blocks. Audits both sides, picks one version of each provider and
+    keeps only its confirmed hashes from either side. The exit code is that of `check` on the resolved files.
     """
     from lockwarden.cli.commands.resolve import resolve
     from lockwarden.core.audit.options import given_options
@@ -82,9 +80,9 @@ def resolve(
 @audit_options
 @click.option("--write", is_flag=True, help="Write it to the repository's root, or beside the lock file.")
 def init(paths: tuple[str, ...], write: bool, **given: object) -> int:
-    """Propose a policy from what an audit sees.
+    """Generate a starter policy from your lock files.
 
-    It is printed, or written with --write. A policy that is there already is never replaced.
+    Prints the policy, or saves it with `--write`. An existing policy is never replaced.
     """
     from lockwarden.cli.commands.init import init
     from lockwarden.core.audit.options import given_options
@@ -105,10 +103,10 @@ def init(paths: tuple[str, ...], write: bool, **given: object) -> int:
 @click.option("--serial", metavar="N", default=1, type=click.IntRange(1, 10**15 - 1), help="Serial number, at least.")
 @click.option("-y", "--yes", is_flag=True, help="Sign without asking.")
 def approve_sign(path: str, key: str, signer: str, serial: int, yes: bool) -> int:
-    """Sign the recorded approvals with an SSH key.
+    """Sign the approvals file with an SSH key.
 
-    PATH is a lock file, or a folder that has one. The signature covers the whole file of approvals, so that all of it
-    is shown before. With --base, approvals of the change count when the base's policy names the key.
+    PATH is a lock file or its directory. The signature covers every approval, so all are shown first. `lockwarden check
+    --base` accepts newly signed approvals if the base revision's policy lists the key.
     """
     from lockwarden.cli.commands.approve_sign import approve_sign
 

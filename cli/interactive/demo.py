@@ -1,4 +1,4 @@
-"""`lockwarden demo`: the review on a provider world that is made on the spot, without a network and without set-up."""
+"""`lockwarden demo`: review generated sample providers offline."""
 
 from __future__ import annotations
 
@@ -29,16 +29,15 @@ from lockwarden.demo.transport import WorldTransport
 
 _TITLE = "demo: infra/.terraform.lock.hcl"
 _HANDED_ON = ("PATH", "HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL")
-"""Of the environment: where gpg and git are, and by whose name git would commit, which records have."""
+"""Needed to find gpg, git and the Git identity that is recorded in approvals."""
 _LATENCY = 0.03
-"""Seconds before each answer, so that a person sees progress and can interrupt it."""
+"""Response delay in seconds, which makes progress visible and interruptible."""
 
 
 def demo(*, in_browser: bool = False) -> int:
-    """Make the world in a temporary folder, review its lock file, and remove the folder.
+    """Build the demo in a temporary directory and review its lock file.
 
-    With `in_browser` another process draws the review, as `lockwarden serve --demo` has it. Raises ToolError, and
-    InputError for the user's settings.
+    `in_browser` is set by `lockwarden serve --demo`. Raises ToolError, or InputError for invalid settings.
     """
     settings = settings_here()
     with tempfile.TemporaryDirectory(prefix="lockwarden-demo-") as name:
@@ -47,7 +46,6 @@ def demo(*, in_browser: bool = False) -> int:
 
 
 def options_for(world: DemoWorld) -> AuditOptions:
-    """What the demo asks: the origin registries and the mirror of its world."""
     return AuditOptions(
         sources=(
             SourceSpec(kind=SourceKind.DIRECT, location=DIRECT),
@@ -59,13 +57,10 @@ def options_for(world: DemoWorld) -> AuditOptions:
 
 
 def demo_runtime(world: DemoWorld, *, latency: float) -> Runtime:
-    """The demo's world instead of the network.
-
-    Of the operator's environment it gets what finds programs, and git's user; nothing else.
-    """
-    told = environment()
+    """Build a runtime with an in-memory network and a minimal environment."""
+    environ = environment()
     return Runtime(
-        environ={"PATH": os.defpath, **{name: told[name] for name in _HANDED_ON if name in told}},
+        environ={"PATH": os.defpath, **{name: environ[name] for name in _HANDED_ON if name in environ}},
         now=clock,
         cache_folder=world.folder / "cache",
         transport=WorldTransport(world.world, latency=latency),

@@ -1,4 +1,4 @@
-"""The app of a review on this process's terminal, from its first question to what is told after its end."""
+"""Start the TUI and report unsaved decisions if it exits abnormally."""
 
 from __future__ import annotations
 
@@ -28,72 +28,70 @@ if TYPE_CHECKING:
     from lockwarden.tui.state.ports import ReviewSetup
 
 Adapted = Callable[["ReviewSetup"], "ReviewSetup"]
-"""Changes what the app is given."""
 
 
 class ReviewOnScreen(Struct, frozen=True, kw_only=True):
-    """What a person reviews on the screen, and how."""
+    """Inputs of a TUI session."""
 
     paths: tuple[Path, ...]
     options: AuditOptions
     runtime: Runtime
     title: str = ""
-    """What the screen calls the one file; its path if empty."""
+    """Display name of a single lock file. Defaults to its path."""
     known: LockFile | None = None
-    """One of the lock files that was read just now."""
     runtime_for: RuntimeFor | None = None
-    """Makes the runtime for a base that is chosen on the screen; without it, no other base can be chosen there."""
+    """Builds the runtime for a new base. If None, the TUI cannot change the base."""
     journal: tuple[JournalLine, ...] = ()
     settings: UserSettings = NO_SETTINGS
     adapted: Adapted | None = None
-    """Has the last word about what the app is given."""
+    """Applied to the setup just before the app starts."""
 
 
 def run_app(review: ReviewOnScreen) -> int:
-    """Run the app on lock files until it is left.
+    """Run the TUI and return its exit code.
 
-    However it ends before a person has left it, that is no answer, and the decisions that were not written are named.
+    An exit that the user did not request is an error, and any unsaved decisions are printed.
     """
-    with BackgroundQuestion(wanted=not any(theme_said(review.settings))) as question:
-        app = app_for(review, question)
+    with BackgroundQuestion(wanted=not any(theme_said(review.settings))) as query:
+        app = app_for(review, query)
     collect_rarely(on_screen=True)
-    answer: int | None = None
+    exit_code: int | None = None
     try:
-        answer = run_to_end(app.run_async())
+        exit_code = run_to_end(app.run_async())
     finally:
-        if answer is None:
+        if exit_code is None:
             _tell_unfinished(app)
-    return int(ExitCode.UNUSABLE_INPUT) if answer is None else answer
+    return int(ExitCode.UNUSABLE_INPUT) if exit_code is None else exit_code
 
 
 def _tell_unfinished(app: LockwardenApp) -> None:
     from lockwarden.tui.render.crash_report import lost_decisions
 
-    with contextlib.suppress(OSError):  # the terminal may be what is gone
+    with contextlib.suppress(OSError):  # The terminal may have closed.
         if app.fault:
             complain(f"the review ended early: {app.fault}", hint="if this is a bug, please report it")
         if lost := tuple(lost_decisions(app.files)):
             complain("what was decided is not in the lock file:")
-            for each in lost:
-                complain(each, prefix="  ")
+            for decision in lost:
+                complain(decision, prefix="  ")
 
 
 def app_for(review: ReviewOnScreen, question: BackgroundQuestion | None = None) -> LockwardenApp:
-    """The app on lock files; `question` is put to the terminal meanwhile.
+    """Build the app while the terminal responds to the background colour query.
 
-    Raises InputError for a theme or a key that there is not.
+    Raises InputError for an unknown theme or key binding.
     """
     from lockwarden.cli.interactive.review_setup import ReviewRun
     from lockwarden.cli.shared.appearance import look_here
     from lockwarden.core.workspace.files.client_lock_files import read_for_client
     from lockwarden.tui.app import LockwardenApp
 
-    just_read = {} if review.known is None else {review.known.path: review.known}
+    preloaded = {} if review.known is None else {review.known.path: review.known}
 
     def read_once(path: Path) -> LockFile:
-        """Read a lock file, unless it was read just now; what it is when it is asked for again is read anew."""
-        known = just_read.pop(str(path), None)
-        return known or read_for_client(path, review.runtime.second_reader, client=review.options.client)
+        """Use a preloaded lock file on the first call, and read from disk afterwards."""
+        cached = preloaded.pop(str(path), None)
+        return cached or read_for_client(path, review.runtime.second_reader, client=review.options.client)
 
     run = ReviewRun(
         paths=review.paths,

@@ -1,4 +1,4 @@
-"""A review that can write nothing: its ports read as always, and refuse whatever would change a file."""
+"""Disable every write operation of a TUI session."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ if TYPE_CHECKING:
 
 
 class ReadOnlyError(InputError):
-    """Something was to be written, and this review was begun as one that writes nothing."""
+    """A write was attempted in a read-only session."""
 
 
 def read_only(setup: ReviewSetup) -> ReviewSetup:
-    """The same review without a way to write a file or to start a program, with another base, too."""
+    """Return a setup that cannot write files or start programs, even after the base changes."""
     return replace(
         setup,
         title_note=" (read only)",
@@ -39,10 +39,10 @@ def read_only(setup: ReviewSetup) -> ReviewSetup:
 
 
 def _held_to(begin: HoldTo) -> HoldTo:
-    def begun(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
+    def switch(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
         return read_only(begin(base, typed))
 
-    return begun
+    return switch
 
 
 class _Reading:

@@ -1,4 +1,4 @@
-"""`lockwarden [PATH…]`: the interactive review, or its report where there is no terminal to draw it on."""
+"""`lockwarden [PATH]...`: open the TUI, or print a report if there is no terminal."""
 
 from __future__ import annotations
 
@@ -44,10 +44,7 @@ def review(
     read_only: bool = False,
     in_browser: bool = False,
 ) -> int:
-    """Open the review of lock files and return the exit code; without a terminal, print the report of `check`.
-
-    With `in_browser` another process draws it, as `lockwarden serve` has it.
-    """
+    """Review the lock files and return the exit code. `in_browser` is set by `lockwarden serve`."""
     if not on_terminal() and not in_browser:
         from lockwarden.cli.commands.check import check
 
@@ -60,41 +57,40 @@ def review(
     evidence, options, runtime = with_evidence(given, options, runtime)
     finder = finder_for(options, runtime)
     journal = _journaled(journals)
-    named = tuple(paths) or (".",)
+    targets = tuple(paths) or (".",)
     base_files = _base_files(finder, options.base)
-    found = search(named, finder, base_files, recursive=recursive)
-    tell_left_out(found.left_out)
-    hidden = {each.path for each in found.displaced if not each.how.readable}
-    shown = tuple(name for name in found.order if name not in hidden)
-    readable, unread = _read(shown, finder, options, evidence, all_held=bool(found.displaced))
-    lost = (
+    discovered = search(targets, finder, base_files, recursive=recursive)
+    tell_left_out(discovered.left_out)
+    hidden = {file.path for file in discovered.displaced if not file.how.readable}
+    visible = tuple(name for name in discovered.order if name not in hidden)
+    readable, unreadable = _read(visible, finder, options, evidence, all_held=bool(discovered.displaced))
+    removed = (
         {}
         if base_files is None
-        else load_displaced(found.displaced, base_files, readable, runtime.second_reader, client=options.client)
+        else load_displaced(discovered.displaced, base_files, readable, runtime.second_reader, client=options.client)
     )
-    in_conflict = any(problem.code in _IN_CONFLICT for each in unread for problem in each.problems)
+    in_conflict = any(problem.code in _IN_CONFLICT for file in unreadable for problem in file.problems)
     if not readable and not in_conflict:
-        complain_of(unread)
-        return int(worst((_tell_displaced(lost.values()), code_for(unusable=bool(unread)))))
-    # Another base is other evidence.
-    held_to = None if evidence is not None else partial(guarded_runtime, paths=named, recursive=recursive)
+        complain_of(unreadable)
+        return int(worst((_tell_displaced(removed.values()), code_for(unusable=bool(unreadable)))))
+    # An evidence bundle only covers the base it was created with.
+    runtime_factory = None if evidence is not None else partial(guarded_runtime, paths=targets, recursive=recursive)
     code = run_app(
         ReviewOnScreen(
-            paths=_each_once(shown),
+            paths=_each_once(visible),
             options=options,
             runtime=runtime,
             known=readable[0].lock_file if readable else None,
-            runtime_for=held_to,
+            runtime_for=runtime_factory,
             journal=journal,
             settings=settings,
             adapted=partial(_adapted, read_only=read_only, in_browser=in_browser),
         )
     )
-    return int(worst((ExitCode(code), _tell_displaced(lost.values())))) if code in set(ExitCode) else code
+    return int(worst((ExitCode(code), _tell_displaced(removed.values())))) if code in set(ExitCode) else code
 
 
 def _journaled(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:
-    """The lines of the journals that were named. Raises InputError for one that cannot be used."""
     if not journals:
         return ()
     from lockwarden.cli.commands.check import journaled
@@ -118,50 +114,50 @@ def _read(
     *,
     all_held: bool,
 ) -> tuple[list[Loaded], list[Loaded]]:
-    """The lock files that can be reviewed, and those that cannot, before a screen is drawn.
+    """Return readable and unreadable lock files before the TUI starts.
 
-    One of them, or all with `all_held`, is held against its standards: what speaks against that is told at once.
+    The review context is loaded for the first readable file (or all of them), so that errors in it surface early.
     """
     readable: list[Loaded] = []
-    unread: list[Loaded] = []
+    unreadable: list[Loaded] = []
     for path in paths:
         loaded = load(path, finder.second_reader, client=options.client)
         if evidence is not None and loaded.lock_file is not None:
             evidence.hold([loaded.lock_file])
         if loaded.lock_file is None:
-            unread.append(loaded)
+            unreadable.append(loaded)
         elif not readable or all_held:
-            one = held(loaded, finder, base=options.base)
-            (readable if one.lock_file is not None else unread).append(one)
-    return readable, unread
+            with_context = held(loaded, finder, base=options.base)
+            (readable if with_context.lock_file is not None else unreadable).append(with_context)
+    return readable, unreadable
 
 
 def _tell_displaced(lost: Iterable[Loaded]) -> ExitCode:
-    """Tell on stderr what no screen shows: lock files of the base that are out of sight. Returns what that means."""
+    """Print findings for removed or hidden lock files, which the TUI cannot show. Return their exit code."""
     codes = []
-    for each in lost:
-        for problem in each.standards.problems:
+    for file in lost:
+        for problem in file.standards.problems:
             if problem.code in OBJECTING_CODES:
-                complain(problem.message, hint=problem.hint, prefix=f"{each.path}: {problem.severity}: ")
+                complain(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
                 codes.append(code_of_finding(problem.severity))
     return worst(codes)
 
 
 def _each_once(paths: Sequence[str]) -> tuple[Path, ...]:
-    """The lock files that paths name, or the folders of; one that is named twice, or by a link, only once."""
-    by_place: dict[str, Path] = {}
+    """Resolve paths to lock files and drop duplicates, including symlinks to the same file."""
+    by_real_path: dict[str, Path] = {}
     for path in map(Path, paths):
         try:
             file = file_of(path)
-            place = os.path.realpath(file)
-        except (OSError, ValueError):  # what is wrong with it is told where it is read
-            file, place = path, str(path)
-        by_place.setdefault(place, file)
-    return tuple(by_place.values())
+            real_path = os.path.realpath(file)
+        except (OSError, ValueError):  # Reported later, when the file is read.
+            file, real_path = path, str(path)
+        by_real_path.setdefault(real_path, file)
+    return tuple(by_real_path.values())
 
 
 def _adapted(setup: ReviewSetup, *, read_only: bool, in_browser: bool) -> ReviewSetup:
-    """What a review that writes nothing, or that is in a browser, is given: there, it begins no other program."""
+    """Disable external programs in a browser session, and writes in a read-only session."""
     from lockwarden.cli.interactive import read_only as writing_nothing
 
     if in_browser:

@@ -1,4 +1,4 @@
-"""What the app of a review is given on this machine: its ports to files, audits and git, and what was chosen."""
+"""Connect the TUI's ports to the file system, Git and the audit engine."""
 
 from __future__ import annotations
 
@@ -41,12 +41,12 @@ from lockwarden.core.workspace.files.lock_file_saving import save
 from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, ReviewSetup
 
 RuntimeFor = Callable[[AuditOptions], Runtime]
-"""Makes the runtime of a run anew for other options. It blocks, and raises LockwardenError for what is refused."""
+"""Builds a runtime for new options. May block or raise LockwardenError."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class ReviewRun:
-    """One run of the review: its lock files, its options, and where it runs."""
+    """The lock files, options and runtime of a TUI session."""
 
     paths: tuple[Path, ...]
     options: AuditOptions
@@ -56,12 +56,11 @@ class ReviewRun:
     settings: UserSettings
     title: str = ""
     journal: Sequence[JournalLine] = ()
-    """What backfills have seen of packages that nobody gives out now."""
+    """Backfill records, used to identify packages that are no longer published."""
     runtime_for: RuntimeFor | None = None
-    """Makes the runtime for a base that is chosen on the screen; without it, no other base can be chosen there."""
+    """Builds the runtime for a new base. If None, the TUI cannot change the base."""
 
     def setup(self) -> ReviewSetup:
-        """What the app is given."""
         options, runtime = self.options, self.runtime
         finder = finder_for(options, runtime)
         return ReviewSetup(
@@ -83,7 +82,7 @@ class ReviewRun:
             configuration=runtime.used_configuration(options),
             notes=runtime.notes,
             held_to=None if self.runtime_for is None else partial(self._held_to, self.runtime_for),
-            # No evidence is about modules, and nobody is asked.
+            # Bundles contain no module evidence, and using one must not cause network requests.
             modules=ModuleFilesOnDisk(
                 options if runtime.evidence is None else msgspec.structs.replace(options, offline=True), runtime
             ),
@@ -105,13 +104,13 @@ class ReviewRun:
         if not groups:
             return
 
-        def retried(event: AuditEvent) -> None:
+        def on_retry(event: AuditEvent) -> None:
             report(groups[0].settings, event)
 
         edited = sources != self.runtime.sources_for(self.options)
         for runtime, batch in groupby(groups, lambda group: self.runtime.select_client(group.settings.client)):
             specs = sources if edited else runtime.sources_for(self.options)
-            async with audit_runner(self.options, runtime, retried) as runner:
+            async with audit_runner(self.options, runtime, on_retry) as runner:
                 for group in batch:
                     await _audited(runner, group, specs, platforms, partial(report, group.settings))
 
@@ -130,12 +129,12 @@ class ReviewRun:
             return await runner.repositories(repository_names(source.location, source.method))
 
     def _held_to(self, runtime_for: RuntimeFor, base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
-        """As the run would have begun with another base: what the change can write counts as it does there."""
+        """Rebuild the setup for another base, with the same trust restrictions as `--base`."""
         options = msgspec.structs.replace(self.options, base=base)
         runtime = msgspec.structs.replace(runtime_for(options), second_reader=self.runtime.second_reader)
         for spec in typed:
             check_source(spec, Path.cwd(), runtime.reach)
-        if self.runtime.cache_folder is None:  # it cannot be used, as was told at the beginning
+        if self.runtime.cache_folder is None:  # Already reported as unusable at startup.
             runtime = msgspec.structs.replace(runtime, cache_folder=None)
         return replace(self, options=options, runtime=runtime).setup()
 
@@ -143,33 +142,33 @@ class ReviewRun:
 async def _audited(
     runner: AuditRunner, group: AuditGroup, specs: Sequence[SourceSpec], platforms: PlatformChoice, report: Report
 ) -> None:
-    """Audit the files of one client: first what was locked before, then what is locked now, each release once."""
+    """Audit one client's base releases, then its current releases, each once."""
     earlier = await earlier_audits(runner, group.files, specs=specs, settings=group.settings)
     if earlier:
         report(EarlierAudited(audits=earlier))
-    choice = policy_choice(platforms, (standards for _, standards in group.files))
+    choice = policy_choice(platforms, (context for _, context in group.files))
     await runner.audit(releases_of(group.files), specs=specs, platforms=choice, settings=group.settings, report=report)
 
 
 class ProgramsOfThisMachine:
-    """Programs that the environment names; none that lies in the `reach` of the change under review."""
+    """Launches the editor and browser, unless the change under review could have modified them."""
 
     def __init__(self, reach: Reach = NO_REACH, *, editor: str = "") -> None:
-        """`editor` is a command of the operator's settings, which counts before the environment."""
+        """`editor` comes from the user settings and overrides the environment."""
         self._reach, self._editor = reach, editor
 
     def editor(self, path: Path, line: int) -> Sequence[str]:
-        """The command that opens a file at a line. Raises ToolError."""
+        """Return the command that opens `path` at `line`. Raises ToolError."""
         return self._allowed(editor_command(environment(), path, line, setting=self._editor))
 
     def run(self, command: Sequence[str]) -> int:
-        """Let a program have the terminal until it ends. Raises ToolError."""
+        """Run a program in the foreground. Raises ToolError."""
         complain("the review goes on when the editor is closed", prefix="lockwarden: ")
         with another_program_has_the_keyboard():
             return run_in_foreground(command, environment())
 
     def browse(self, address: str) -> None:
-        """Open an address of the web. Raises ToolError."""
+        """Open a URL in the browser. Raises ToolError."""
         run_beside(self._allowed(browser_command(environment(), address)), environment())
 
     def _allowed(self, command: Sequence[str]) -> Sequence[str]:

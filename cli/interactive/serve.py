@@ -1,4 +1,4 @@
-"""`lockwarden serve [PATH…]`: the review in a browser of this machine, behind an address that counts once."""
+"""`lockwarden serve`: serve the TUI to a local browser through a single-use link."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from lockwarden.core.values.errors import InputError, ToolError
 
 HOST: Final = "127.0.0.1"
 DEMO: Final = ("demo",)
-"""The words that begin the review of the demo; it writes into a world of its own."""
+"""Arguments that start the demo, which only writes to its own temporary directory."""
 
 
 def serve(words: Sequence[str], *, port: int, write: bool) -> int:
-    """Serve the review that these words of the command line begin, until it is interrupted; the exit code.
+    """Serve the TUI until interrupted.
 
-    Raises ToolError where the extra is not installed, InputError for a port that cannot be had.
+    Raises ToolError if the `serve` extra is missing, and InputError if the port is unavailable.
     """
     if importlib.util.find_spec("textual_serve") is None:
         raise ToolError(
@@ -36,14 +36,14 @@ def serve(words: Sequence[str], *, port: int, write: bool) -> int:
 
 
 def review_command(words: Sequence[str], *, write: bool) -> str:
-    """The command line that shows the review to a browser, as a shell takes it. Nothing of the current folder runs."""
-    own = ["--in-browser", *(() if write else ("--read-only",))]
-    begun = (*DEMO, "--in-browser") if words is DEMO else (*own, *words)
-    return shlex.join([sys.executable, "-I", "-m", "lockwarden.cli", *begun])
+    """Build the shell command for the TUI process. It imports nothing from the current directory."""
+    flags = ["--in-browser", *(() if write else ("--read-only",))]
+    command = (*DEMO, "--in-browser") if words is DEMO else (*flags, *words)
+    return shlex.join([sys.executable, "-I", "-m", "lockwarden.cli", *command])
 
 
 def listening(port: int) -> socket.socket:
-    """A socket that listens on this machine alone; 0 for any free port. Raises InputError."""
+    """Listen on the loopback interface. Port 0 picks a free port. Raises InputError."""
     listener = socket.socket(socket.AF_INET, socket.SOCK_STREAM)
     try:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

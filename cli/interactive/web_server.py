@@ -1,8 +1,7 @@
-"""Serves the review to one browser of this machine: who is let in, the page, and the way to the review's process.
+"""The web server behind `lockwarden serve`.
 
-Everything on this machine, and every page that its browser shows, may be hostile. What is let in has the token of an
-address that was printed, which counts once; the page that it leads to knows a path that nobody else does, and which
-leads to the review. No cookie is set, since a browser sends one to every port of a host.
+Other local processes and web pages are untrusted. A single-use token grants access to a page with a secret path to the
+TUI session. Cookies are not used, because browsers send them to every port of a host.
 """
 
 from __future__ import annotations
@@ -27,17 +26,15 @@ _STATIC: Final = Path(textual_serve.__file__).resolve().parent / "static"
 _LONGEST_MESSAGE: Final = 4 * 1024 * 1024
 _CELLS: Final = range(1, 1000)
 _BYTES: Final = 32
-"""Of a token: nobody guesses it."""
 _PAGES: Final = 64
-"""So many pages may be open at once, and so many tokens unused."""
 _ENDING: Final = 3.0
-"""Seconds for a review's process to end once nobody hears it any more; fewer than the server waits for at its end."""
+"""Seconds to wait for a disconnected TUI process. Must be below the server's shutdown timeout."""
 _CHUNK: Final = 64 * 1024
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
 
 class Gate:
-    """Who is let in: tokens that count once, and the paths of pages that were given out."""
+    """Tracks the single-use token and the pages that have been issued."""
 
     def __init__(self, port: int) -> None:
         self.port = port
@@ -46,12 +43,11 @@ class Gate:
 
     @property
     def address(self) -> str:
-        """Where the review is. It counts once."""
+        """The current single-use URL."""
         return f"http://{self._host}/?token={self._token}"
 
     @property
     def origin(self) -> str:
-        """The origin of our own page, as a browser names it."""
         return f"http://{self._host}"
 
     @property
@@ -59,10 +55,9 @@ class Gate:
         return f"127.0.0.1:{self.port}"
 
     def expects(self, request: web.Request) -> bool:
-        """Whether a request is one of our own page, or of a person who opened an address.
+        """Accept only same-origin requests and direct navigation.
 
-        A page of another origin says so in `Origin` or `Sec-Fetch-Site`; one whose name was led to this machine has its
-        own name in `Host`.
+        `Origin` and `Sec-Fetch-Site` expose cross-origin requests, and `Host` exposes DNS rebinding.
         """
         headers = request.headers
         return (
@@ -72,7 +67,7 @@ class Gate:
         )
 
     def enter(self, token: str) -> str | None:
-        """The path of a new page for a token that was not used yet; another token is waited for from then on."""
+        """Exchange the current token for a new page path and rotate the token. Return None if access is denied."""
         if not hmac.compare_digest(token.encode(), self._token.encode()) or len(self._pages) >= _PAGES:
             return None
         self._token = secrets.token_urlsafe(_BYTES)
@@ -81,26 +76,24 @@ class Gate:
         return page
 
     def knows(self, page: str) -> bool:
-        """Whether a page was given out."""
         return page in self._pages
 
     def begin(self, page: str) -> bool:
-        """Begin the one review of a page; False where it has had it."""
+        """Start the page's only session. Return False if the page is unknown or already used."""
         if self._pages.get(page, True):
             return False
         self._pages[page] = True
         return True
 
     def end(self, page: str) -> None:
-        """The review of a page is over, and so is the page."""
         self._pages.pop(page, None)
 
 
 def application(gate: Gate, command: str, *, announce: Callable[[str], None]) -> web.Application:
-    """The server; `announce` hears each address that counts from then on."""
+    """Build the web application. `announce` receives each new single-use URL."""
 
     @web.middleware
-    async def guarded(request: web.Request, handler: Handler) -> web.StreamResponse:
+    async def check_origin(request: web.Request, handler: Handler) -> web.StreamResponse:
         if not gate.expects(request):
             raise web.HTTPForbidden(text="this is for a page of this very server alone\n")
         response = await handler(request)
@@ -134,7 +127,7 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
         finally:
             gate.end(page)
 
-    app = web.Application(middlewares=[guarded])
+    app = web.Application(middlewares=[check_origin])
     app.add_routes(
         [
             web.get("/", index),
@@ -146,32 +139,32 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
 
 
 def run(gate: Gate, listener: socket.socket, *, command: str) -> int:
-    """Serve until a signal ends it, and return the exit code."""
+    """Serve until a termination signal arrives."""
 
     def announce(address: str) -> None:
         sys.stdout.write(f"{address}\n")
         sys.stdout.flush()
 
-    async def served() -> None:
-        over = asyncio.Event()
+    async def serve() -> None:
+        stopped = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            asyncio.get_running_loop().add_signal_handler(number, over.set)
+            asyncio.get_running_loop().add_signal_handler(number, stopped.set)
         runner = web.AppRunner(application(gate, command, announce=announce), access_log=None, shutdown_timeout=5)
         await runner.setup()
         await web.SockSite(runner, listener).start()
         announce(gate.address)
-        await over.wait()
+        await stopped.wait()
         await runner.cleanup()
 
-    asyncio.run(served())
+    asyncio.run(serve())
     return 0
 
 
 class _Review(AppService):
-    """A review's process, which has ended when this has; the library waits for the end of its words alone."""
+    """A TUI service that waits for its process to exit. The base class only waits for its output to end."""
 
     async def run(self) -> None:
-        """Pass on what it says, and wait for its end. Whoever does not end in time is killed."""
+        """Relay output, then wait for the process and kill it on timeout."""
         try:
             await super().run()
         finally:
@@ -184,7 +177,7 @@ class _Review(AppService):
         try:
             async with asyncio.timeout(_ENDING):
                 while await process.stdout.read(_CHUNK):
-                    pass  # the browser is gone: nobody hears it
+                    pass  # Discard output: the browser has disconnected.
                 await process.wait()
         except TimeoutError:
             process.kill()
@@ -192,7 +185,7 @@ class _Review(AppService):
 
 
 async def _review(request: web.Request, command: str) -> web.WebSocketResponse:
-    """One review: what the browser says goes to its process, and back."""
+    """Relay messages between the browser and a new TUI process."""
     browser = web.WebSocketResponse(heartbeat=15, max_msg_size=_LONGEST_MESSAGE)
     await browser.prepare(request)
 
@@ -217,7 +210,7 @@ async def _review(request: web.Request, command: str) -> web.WebSocketResponse:
 
 
 async def _passed_on(message: Any, service: AppService, browser: web.WebSocketResponse) -> bool:
-    """Pass on one message of our page; False where it is none."""
+    """Forward a browser message to the TUI. Return False if it is malformed."""
     try:
         match message.json():
             case ["stdin", str() as typed]:
@@ -238,7 +231,7 @@ async def _passed_on(message: Any, service: AppService, browser: web.WebSocketRe
 
 
 def _size(width: str, height: str) -> tuple[int, int]:
-    """Columns and rows, those of a small terminal where they are no numbers of a screen."""
+    """Parse columns and rows, falling back to 80x24."""
     return _cells(width, 80), _cells(height, 24)
 
 
@@ -248,11 +241,11 @@ def _cells(text: str, default: int) -> int:
 
 
 def _policy(port: int) -> str:
-    """Nothing but our own script, and what it makes: styles, a font of ours, the way to the review."""
-    ours = f"http://127.0.0.1:{port}"
+    """Build a Content-Security-Policy that allows only this server's assets and WebSocket."""
+    origin = f"http://127.0.0.1:{port}"
     return (
-        f"default-src 'none'; script-src {ours}; style-src {ours} 'unsafe-inline'; font-src {ours} data:; "
-        f"img-src {ours} data:; connect-src ws://127.0.0.1:{port}; frame-ancestors 'none'; base-uri 'none'; "
+        f"default-src 'none'; script-src {origin}; style-src {origin} 'unsafe-inline'; font-src {origin} data:; "
+        f"img-src {origin} data:; connect-src ws://127.0.0.1:{port}; frame-ancestors 'none'; base-uri 'none'; "
         "form-action 'none'"
     )
 

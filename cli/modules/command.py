@@ -1,7 +1,4 @@
-"""`lockwarden modules`: every module call of configurations, with what it is and how far it pins.
-
-It asks servers only with `--resolve`: what each source means today.
-"""
+"""`lockwarden modules`: list module calls and optionally resolve, lock or compare their sources."""
 
 from __future__ import annotations
 
@@ -45,17 +42,17 @@ def modules(
     compare: bool = False,
     diff: bool = False,
 ) -> int:
-    """Print the calls and return the exit code; what cannot be read is told on stderr.
+    """Print the module calls and return the exit code.
 
-    Raises InputError, also for a module lock that cannot be read, and what saving one raises.
+    Raises InputError for invalid options or an unreadable module lock. Errors from saving the lock propagate.
     """
     options = options_here(given, paths)
     if lock and options.base:
         raise InputError("--lock and --base exclude each other", hint="what is locked is what lies here")
     listings = list_modules(paths, environment())
-    asks = resolve or lock or compare or diff
-    runtime = process_runtime(options, paths) if asks or options.base else None
-    if asks and runtime is not None:
+    needs_network = resolve or lock or compare or diff
+    runtime = process_runtime(options, paths) if needs_network or options.base else None
+    if needs_network and runtime is not None:
         listings = run_watched(partial(resolve_modules, listings, options), runtime)
     finder = _finder_of_files() if runtime is None else finder_for(options, runtime)
     if lock:
@@ -66,44 +63,43 @@ def modules(
     diffs = run_watched(partial(diff_packages, listings, options), runtime) if diff and runtime is not None else None
     complain_of_problems(listings)
     code = exit_code_of(listings)
-    told = [*module_lines(listings), *diff_lines(diffs)]
+    lines = [*module_lines(listings), *diff_lines(diffs)]
     if form == "json":
         out(modules_json(listings, code, diffs=diffs, on_omitted=warn_truncated))
     else:
-        show(shown(told))
+        show(shown(lines))
     return int(code)
 
 
 def _finder_of_files() -> StandardsFinder:
-    """What finds module locks where nothing is asked, and there is no base."""
     return StandardsFinder(environ=environment(), directory=Path.cwd(), now=clock, second_reader=SecondReader())
 
 
 def complain_of_problems(listings: Iterable[ModuleListing]) -> None:
-    """Tell on stderr what could not be read."""
     for problem in (reading_problem for listing in listings for reading_problem in listing.problems):
-        place = f"{problem.path}:{problem.line}" if problem.line else problem.path
-        complain(problem.message, prefix=f"{place}: error: ")
+        location = f"{problem.path}:{problem.line}" if problem.line else problem.path
+        complain(problem.message, prefix=f"{location}: error: ")
 
 
 def _lock(listings: Sequence[ModuleListing], finder: StandardsFinder) -> None:
-    """Add what is missing to the module lock of each repository, and tell what was added and what was not."""
+    """Add missing sources to each module lock and report the added and skipped ones."""
     for listing in listings:
-        found = find_lock_in(listing.path, finder)
-        done = lock_modules([listing], found, environ=environment(), now=clock())
-        for entry in done.added:
-            complain(f"{found.path}: added {redacted_source(entry.source)}", prefix="lockwarden: note: ")
-        for listed, why in done.left_out:
-            complain(f"it is not locked: {why}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
+        module_lock = find_lock_in(listing.path, finder)
+        update = lock_modules([listing], module_lock, environ=environment(), now=clock())
+        for entry in update.added:
+            complain(f"{module_lock.path}: added {redacted_source(entry.source)}", prefix="lockwarden: note: ")
+        for listed, reason in update.left_out:
+            complain(f"it is not locked: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
 
 
 def held(listing: ModuleListing, base: str, finder: StandardsFinder) -> ModuleListing:
-    """The listing beside the module lock that counts, where there is one."""
-    found = find_lock_in(listing.path, finder, base=base)
-    if found.changed:
+    """Compare the listing with the applicable module lock, if any."""
+    module_lock = find_lock_in(listing.path, finder, base=base)
+    if module_lock.changed:
         complain(
-            f"{found.path} is not that of {found.at_base}, which is the one that counts", prefix="lockwarden: note: "
+            f"{module_lock.path} is not that of {module_lock.at_base}, which is the one that counts",
+            prefix="lockwarden: note: ",
         )
-    if found.lock is None and not found.changes:
+    if module_lock.lock is None and not module_lock.changes:
         return listing
-    return compared(listing, found.lock or ModuleLock(), found.changes)
+    return compared(listing, module_lock.lock or ModuleLock(), module_lock.changes)

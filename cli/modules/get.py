@@ -1,4 +1,4 @@
-"""`lockwarden get`: the package of a module's source, checked and unpacked as the client would have it."""
+"""`lockwarden get`: download, verify and unpack an OCI module package."""
 
 from __future__ import annotations
 
@@ -21,19 +21,19 @@ from lockwarden.core.values.errors import ArchiveError, SourceError
 
 
 def get(source: str, folder: str, given: GivenOptions) -> int:
-    """Get it, tell what it is and return the exit code: 1 where the client would refuse it too, 3 without an answer.
+    """Download the module. Return 1 if OpenTofu would reject it too, or 3 if the registry does not respond.
 
-    Raises InputError, also for a CLI configuration that cannot be read, and SaveError.
+    Raises InputError (also for an unreadable CLI configuration) or SaveError.
     """
     options = options_here(given)
-    wanted = gettable(source)
+    oci_source = gettable(source)
     runtime = process_runtime(replace(options, client=Client.OPENTOFU))  # Only OpenTofu supports OCI modules.
     try:
-        got = run_watched(partial(get_module, wanted, folder, options), runtime)
+        module = run_watched(partial(get_module, oci_source, folder, options), runtime)
     except (SourceError, ArchiveError) as error:
         complain(error.message, hint=error.hint)
         return int(code_of_failure(error))
-    show(shown(_lines(got, folder)))
+    show(shown(_lines(module, folder)))
     return int(ExitCode.NOTHING_TO_OBJECT)
 
 

@@ -1,4 +1,4 @@
-"""`lockwarden modules --pin`: the calls with sources that cannot mean anything else; with `--write`, in their files."""
+"""`lockwarden modules --pin`: replace mutable module sources with immutable ones."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ from lockwarden.core.values.errors import InputError, LockwardenError
 def pin_modules(
     arguments: tuple[str, ...], given: GivenOptions, *, form: str, others: bool, pin: bool, write: bool
 ) -> int:
-    """Print the difference, or write it, and return the exit code.
+    """Print or apply the diff and return the exit code of the original calls.
 
-    The code is that of the calls as they were, and never 0 where a call that was named, or that could mean something
-    else, stays as it is. Raises InputError, also for a module lock that cannot be read.
+    The code is nonzero if a requested or mutable call could not be pinned. Raises InputError for invalid options or an
+    unreadable module lock.
     """
     if not pin or others or form == "json":
         raise InputError(
@@ -42,23 +42,23 @@ def pin_modules(
     addresses = tuple(filter(is_module_address, arguments))
     paths = tuple(argument for argument in arguments if argument not in addresses)
     listings = list_modules(paths, environment())
-    wanted_calls(listings, addresses)  # before anybody is asked
+    wanted_calls(listings, addresses)  # Validate the names before any network request.
     runtime = process_runtime(options, paths)
     listings = run_watched(partial(resolve_modules, listings, options), runtime)
     listings = tuple(held(listing, options.base, finder_for(options, runtime)) for listing in listings)
     complain_of_problems(listings)
     pinnings = pin_calls(wanted_calls(listings, addresses))
-    for listed, why in pinnings.left_out:
-        complain(f"it is not pinned: {why}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
-    refused = False
+    for listed, reason in pinnings.left_out:
+        complain(f"it is not pinned: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
+    write_failed = False
     for file in pinnings.files:
         if write:
-            refused |= not _written(file)
+            write_failed |= not _written(file)
         else:
             out(shown(_difference(file)))
     if not pinnings.files:
         out(shown(["Nothing to pin"]))
-    return int(worst([exit_code_of(listings), code_for(unusable=refused, incomplete=bool(pinnings.left_out))]))
+    return int(worst([exit_code_of(listings), code_for(unusable=write_failed, incomplete=bool(pinnings.left_out))]))
 
 
 def _written(pinned: PinnedFile) -> bool:
@@ -67,8 +67,8 @@ def _written(pinned: PinnedFile) -> bool:
     except LockwardenError as error:
         complain(error.message, hint=error.hint)
         return False
-    told = f"{pinned.path}: written, {counted(len(pinned.calls), 'source')} pinned"
-    out(shown([told, "  install them anew, and lock them: the module lock knows the sources as they were"]))
+    summary = f"{pinned.path}: written, {counted(len(pinned.calls), 'source')} pinned"
+    out(shown([summary, "  install them anew, and lock them: the module lock knows the sources as they were"]))
     return True
 
 

@@ -1,4 +1,4 @@
-"""`lockwarden registry audit`: the metadata of a registry against its own rules, and a sample against packages."""
+"""`lockwarden registry audit`: validate registry metadata and verify a sample of packages."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from lockwarden.core.values.errors import ToolError
 
 
 class MetadataAuditOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The options of the command line as they were written."""
+    """Unvalidated command-line options."""
 
     form: str = "text"
     reports: tuple[str, ...] = ()
@@ -39,17 +39,17 @@ class MetadataAuditOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
 def audit(place: str, options: MetadataAuditOptions) -> int:
     """Audit metadata, write the report to stdout and return the exit code. Raises InputError, SaveError."""
-    wanted = tuple(report_file(report, REPORTS) for report in options.reports)
+    report_files = tuple(report_file(report, REPORTS) for report in options.reports)
     settings = WorkSettings(run_id="audit", hosts=limits_of(options.host_requests, options.host_starts))
     result = run_to_end(_audited(place, options, settings))
     out(in_form(result, options.form, verbose=False))
-    for file in wanted:
+    for file in report_files:
         file.write(in_form(result, file.form, verbose=False))
     return int(result.exit_code)
 
 
 async def _audited(place: str, options: MetadataAuditOptions, settings: WorkSettings) -> RunResult:
-    surroundings = WorkRuntime(
+    runtime = WorkRuntime(
         environ=environment(),
         now=lambda: clock().timestamp(),
         worker=f"{os.uname().nodename}:{os.getpid()}",
@@ -58,13 +58,13 @@ async def _audited(place: str, options: MetadataAuditOptions, settings: WorkSett
     seed = secrets.token_hex(4) if options.seed is None else options.seed
     sampler = None if options.sample is None else Sampler(options.sample, seed)
     async with AsyncExitStack() as stack:
-        folder = Path(place)
+        directory = Path(place)
         if is_url(place):
-            folder = await stack.enter_async_context(fetched_metadata(place, settings, surroundings))
-        audit = MetadataAudit(folder, shown=place, now=clock(), sampler=sampler)
+            directory = await stack.enter_async_context(fetched_metadata(place, settings, runtime))
+        audit = MetadataAudit(directory, shown=place, now=clock(), sampler=sampler)
         audit.check(_verifier())
         if sampler is not None:
-            await _sampled(audit, sampler, seed, settings, surroundings)
+            await _sampled(audit, sampler, seed, settings, runtime)
     return audit.result()
 
 

@@ -1,4 +1,4 @@
-"""`lockwarden registry backfill`: fills the hashes and sizes that a registry's metadata lacks, in three steps."""
+"""`lockwarden registry backfill`: add missing hashes and sizes to registry metadata."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ MODES: Final = ("minimal", "canonical")
 DEFAULT_JOURNAL: Final = "lockwarden-backfill.jsonl"
 _MOST_JOBS: Final = 64
 _MOST_REQUESTS: Final = 30
-"""The registry's own tools ask no more of a host at once."""
+"""The per-host concurrency limit that the registry's own tools use."""
 _MOST_STARTS: Final = 1000
 _UNITS: Final = {"": 1, "k": 1000, "m": 1000**2, "g": 1000**3, "t": 1000**4}
 
 
 class BackfillOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The options of the command line as they were written."""
+    """Unvalidated command-line options."""
 
     step: tuple[str, ...] = ()
     journal: tuple[str, ...] = ()
@@ -66,33 +66,33 @@ class BackfillOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 
     @property
     def journals(self) -> tuple[Path, ...]:
-        """The first is the one that a run writes to."""
+        """The journal paths. New results are written to the first."""
         return tuple(map(Path, self.journal)) or (Path(DEFAULT_JOURNAL),)
 
     @property
     def hosts(self) -> frozenset[str]:
-        """Those that may be asked, in comparison form. Raises InputError."""
+        """The allowed hosts, normalized. Raises InputError."""
         return frozenset(map(host_from, self.host))
 
     @property
     def settings(self) -> WorkSettings:
-        """How to work. Raises InputError."""
+        """The validated worker settings. Raises InputError."""
         if not 1 <= self.jobs <= _MOST_JOBS:
             raise InputError(f"--jobs: {self.jobs} is not a number from 1 to {_MOST_JOBS}", hint="the default is 16")
-        most = WorkSettings(run_id="").max_package
+        default_limit = WorkSettings(run_id="").max_package
         return WorkSettings(
             run_id=f"{clock():%Y%m%dT%H%M%SZ}-{secrets.token_hex(4)}",
             hosts=limits_of(self.host_requests, self.host_starts),
             allowed_hosts=self.hosts,
             jobs=self.jobs,
-            max_package=most
+            max_package=default_limit
             if self.max_package_size is None
             else read_size("--max-package-size", self.max_package_size),
         )
 
 
 def limits_of(requests: int, starts: float) -> HostLimits:
-    """What a host may be asked. Raises InputError."""
+    """Validate the per-host rate limits. Raises InputError."""
     if not 1 <= requests <= _MOST_REQUESTS or not 0 < starts <= _MOST_STARTS:
         raise InputError(
             f"--host-requests takes 1 to {_MOST_REQUESTS}, --host-starts up to {_MOST_STARTS:,}",
@@ -102,10 +102,9 @@ def limits_of(requests: int, starts: float) -> HostLimits:
 
 
 def backfill(folder: str, options: BackfillOptions) -> int:
-    """Plan, run and apply, or the steps that were named; a summary of each goes to stdout.
+    """Run the selected steps and print a summary of each.
 
-    Raises InputError, also for a journal that is damaged or written by another run, SaveError for what cannot be
-    written, ToolError where a cluster is wanted and not there.
+    Raises InputError (also for a corrupt or locked journal), SaveError, or ToolError if the cluster is unavailable.
     """
     steps = tuple(step for step in STEPS if not options.step or step in options.step)
     cluster_place(options.workers, options.scheduler)
@@ -135,8 +134,8 @@ def backfill(folder: str, options: BackfillOptions) -> int:
             complain(error.message, hint=error.hint)
         out(shown(applied_lines(applied, _counts(files), dry_run=options.dry_run)))
         codes.append(applied.exit_code)
-    objections = [line for line in journal.values() if line.state.objects] if "run" in steps else []
-    codes.append(code_for(objected=bool(objections)))
+    failures = [line for line in journal.values() if line.state.objects] if "run" in steps else []
+    codes.append(code_for(objected=bool(failures)))
     return int(worst(codes))
 
 
@@ -160,7 +159,7 @@ def _plan(
 
 
 def _states(words: Collection[str]) -> frozenset[State]:
-    return frozenset(State(word) for word in words)
+    return frozenset(State(name) for name in words)
 
 
 def _counts(files: Iterable[FoundMetadataFile]) -> Counts:
@@ -227,11 +226,11 @@ async def _worked(
 
 
 def read_size(option: str, text: str) -> int:
-    """Bytes, as `500000`, `500k`, `20M`, `1.5G` or with a B behind. Raises InputError."""
-    word = text.strip().lower().removesuffix("b")
-    unit = word[-1:] if word[-1:] in _UNITS else ""
+    """Parse a size such as `500000`, `500k` or `1.5GB` into bytes. Raises InputError."""
+    value = text.strip().lower().removesuffix("b")
+    unit = value[-1:] if value[-1:] in _UNITS else ""
     try:
-        size = int(float(word.removesuffix(unit)) * _UNITS[unit])
+        size = int(float(value.removesuffix(unit)) * _UNITS[unit])
     except (ValueError, OverflowError):
         size = 0
     if size <= 0:

@@ -1,4 +1,4 @@
-"""Progress of a backfill on stderr: one line that stays up to date on a terminal, else a line now and then."""
+"""Backfill progress on stderr: a live bar on a terminal, periodic lines in a log."""
 
 from __future__ import annotations
 
@@ -13,11 +13,9 @@ from lockwarden.core.backfill.runner import BackfillProgress
 from lockwarden.core.values.amounts import in_bytes
 
 _EVERY: Final = 30.0
-"""Seconds between two lines in a log."""
 
 
 def duration_in_words(seconds: float) -> str:
-    """A time for people."""
     if seconds < 90:
         return f"{seconds:.1f} s" if seconds < 10 else f"{seconds:.0f} s"
     minutes = seconds / 60
@@ -25,29 +23,28 @@ def duration_in_words(seconds: float) -> str:
 
 
 def progress_line(progress: BackfillProgress) -> str:
-    """How far it is, how fast, and how long it may still take."""
-    left = progress.seconds_left
-    rest = "" if left is None else f", about {duration_in_words(left)} left"
+    remaining = progress.seconds_left
+    eta = "" if remaining is None else f", about {duration_in_words(remaining)} left"
     speed = f"{progress.rate:.1f} a second, {in_bytes(int(progress.received / progress.seconds))}/s"
-    return f"{progress.ended:,} of {len(progress.plan.packages):,} packages, {speed}{rest}"
+    return f"{progress.ended:,} of {len(progress.plan.packages):,} packages, {speed}{eta}"
 
 
 @contextmanager
 def backfill_progress() -> Iterator[Callable[[BackfillProgress], None]]:
-    """Where to report a run to. A line on a terminal is gone when the block ends, also when it ends early."""
+    """Yield a progress callback. On a terminal, the bar is erased when the block exits."""
     if sys.stderr is not None and sys.stderr.isatty():
         with _on_terminal() as report:
             yield report
         return
     told = time.monotonic()
 
-    def tell(progress: BackfillProgress) -> None:
+    def log_progress(progress: BackfillProgress) -> None:
         nonlocal told
         if time.monotonic() - told >= _EVERY:
             told = time.monotonic()
             complain(progress_line(progress), prefix="lockwarden: ")
 
-    yield tell
+    yield log_progress
 
 
 @contextmanager

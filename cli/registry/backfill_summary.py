@@ -1,4 +1,4 @@
-"""What the steps of a backfill came to, in words."""
+"""Text summaries of the backfill steps."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ _MOST_TOLD: Final = 20
 
 
 def plan_lines(plan: Plan) -> Iterator[str]:
-    """What is to be done, in words."""
     counts = plan.counts
     yield (
         f"Plan: {counted(counts.files, 'file')}, {counted(counts.versions, 'version')},"
@@ -46,8 +45,7 @@ def _coverage(counts: Counts) -> str:
 
 
 def run_lines(progress: BackfillProgress) -> Iterator[str]:
-    """What a run came to, in words."""
-    states = ", ".join(f"{progress.states[each]:,} {each}" for each in State if progress.states[each])
+    states = ", ".join(f"{progress.states[outcome]:,} {outcome}" for outcome in State if progress.states[outcome])
     yield (
         f"Run: {progress.ended:,} of {counted(len(progress.plan.packages), 'package')} in"
         f" {duration_in_words(progress.seconds)}, {in_bytes(progress.received)}, {progress.rate:.1f} a second"
@@ -62,7 +60,6 @@ def run_lines(progress: BackfillProgress) -> Iterator[str]:
 
 
 def applied_lines(applied: Applied, counts: Counts, *, dry_run: bool) -> Iterator[str]:
-    """What was filled in, in words."""
     would = "would be " if dry_run else ""
     yield f"Apply: {counted(applied.targets, 'target')} {would}filled in {counted(len(applied.written), 'file')}"
     yield from (f"  {path}" for path in applied.written[:_MOST_TOLD])

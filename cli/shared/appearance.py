@@ -1,4 +1,4 @@
-"""How the screen looks on this process's terminal, by what a person said or remembered, or what their terminal told."""
+"""Choose the TUI's appearance from options, settings and the terminal."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ from lockwarden.tui.theme import THEME_NAMES
 
 
 def look_here(settings: UserSettings, question: BackgroundQuestion) -> Appearance:
-    """What fits the terminal. Raises InputError for a theme, or a key of the settings, that there is not."""
-    by, name = theme_said(settings)
+    """Build the appearance. Raises InputError for an unknown theme or key binding."""
+    origin, name = theme_said(settings)
     return Appearance(
-        theme=_checked(name, by, settings),
+        theme=_checked(name, origin, settings),
         light=question.is_light() or False,
         signs=signs_of_stderr(),
         keymap=_keymap(settings),
@@ -29,7 +29,7 @@ def look_here(settings: UserSettings, question: BackgroundQuestion) -> Appearanc
 
 
 def check_look(settings: UserSettings) -> None:
-    """Raises SettingsError for a theme or a key of the settings that there is not."""
+    """Raise SettingsError for an unknown theme or key binding."""
     _checked(settings.theme, SETTING, settings)
     _keymap(settings)
 
@@ -38,7 +38,7 @@ def _checked(name: str, by: str, settings: UserSettings) -> str:
     if not name or name in THEME_NAMES:
         return name
     if not by:
-        return ""  # it was chosen once, and is there no more
+        return ""  # The remembered theme no longer exists.
     message, hint = f"there is no theme “{reveal(name)}”", nearest(name, (AUTO, *THEME_NAMES))
     if by == SETTING:
         raise settings.fault(SETTING, message, hint=hint)
@@ -48,6 +48,6 @@ def _checked(name: str, by: str, settings: UserSettings) -> str:
 def _keymap(settings: UserSettings) -> Mapping[str, str]:
     try:
         return checked_keymap(settings.keys)
-    except KeymapError as fault:
-        hint = nearest(fault.word, fault.known) if fault.known else ""
-        raise settings.fault(f"keys.{fault.entry}", fault.message, hint=hint) from fault
+    except KeymapError as error:
+        hint = nearest(error.word, error.known) if error.known else ""
+        raise settings.fault(f"keys.{error.entry}", error.message, hint=hint) from error

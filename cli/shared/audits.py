@@ -1,4 +1,4 @@
-"""Runs the audits of a command: progress on stderr, and signals end them in order."""
+"""Run audits with progress output and signal handling."""
 
 from __future__ import annotations
 
@@ -19,10 +19,7 @@ _Result = TypeVar("_Result")
 
 
 def run_audits(loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime) -> RunResult:
-    """Audit all files that could be read, with progress on stderr when that is a terminal. Blocks until it is done.
-
-    Raises ToolError when a program is missing that the sources need.
-    """
+    """Audit the readable files and wait for the result. Raises ToolError if a required program is missing."""
     with progress() as report:
         return run_to_end(audit_files(loaded, options, runtime, report))
 

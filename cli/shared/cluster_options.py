@@ -1,4 +1,4 @@
-"""Which cluster the options mean, and how an audit gets its workers from there."""
+"""Turn `--workers` and `--scheduler` into a Dask cluster connection."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def cluster_place(workers: int | None, scheduler: str | None) -> ClusterPlace | None:
-    """The cluster of `--workers` or `--scheduler`; None without these. Raises InputError for both."""
+    """Return the selected cluster, if any. Raises InputError if both options are set."""
     if workers is not None and scheduler is not None:
         raise InputError("--workers and --scheduler exclude each other", hint="a scheduler has its own workers")
     if workers is None and scheduler is None:
@@ -28,7 +28,7 @@ def cluster_place(workers: int | None, scheduler: str | None) -> ClusterPlace | 
 def audit_workers(
     cluster: ClusterPlace | None, jobs: int
 ) -> Callable[[HttpSettings], AbstractAsyncContextManager[PackagesElsewhere]] | None:
-    """What opens the way to the workers of a cluster, for an audit that asks for so many packages at a time."""
+    """Return a function that connects to the cluster and processes `jobs` packages at a time."""
     if cluster is None:
         return None
     from lockwarden.cli.shared.cluster_tasks import TASKS

@@ -1,4 +1,4 @@
-"""What a Dask worker is asked to run: small functions of small arguments, in the worker's own surroundings."""
+"""Tasks that run on Dask workers, using each worker's own environment."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ from lockwarden.core.system.environment import clock, environment, proxies
 
 
 def work_on(settings: bytes, batch: bytes) -> bytes:
-    """Look at a batch of packages; the lines for the journal. It writes nothing and keeps nothing."""
+    """Hash a batch of packages and return journal lines. Nothing is stored on the worker."""
     from distributed import get_worker
 
     worker = get_worker()
 
-    def paused(host: str, seconds: float) -> None:
+    def on_pause(host: str, seconds: float) -> None:
         worker.log_event(PAUSES, {"host": host, "seconds": seconds})
 
-    return run_batch(settings, batch, _place(worker), paused)
+    return run_batch(settings, batch, _place(worker), on_pause)
 
 
 def look_at_package(settings: bytes, asked: bytes) -> bytes:
-    """Look at one package of an audit; what it is, or why that is not known. It keeps nothing."""
+    """Inspect one package for an audit and return the result or error. Nothing is stored on the worker."""
     from distributed import get_worker
 
     return look_at(settings, asked, _place(get_worker()))
@@ -46,18 +46,18 @@ def _place(worker: Any) -> WorkRuntime:
 
 
 def hold_host(host: str, seconds: float) -> None:
-    """Leave a host alone for a while: another worker was asked to."""
+    """Pause requests to a host that has rate-limited another worker."""
     hold_everywhere(host, seconds)
 
 
 def end_run(settings: bytes) -> None:
-    """Let go of what is kept open for a run."""
+    """Close the resources of a run."""
     close_pipeline(settings)
     close_audit(settings)
 
 
 def versions() -> tuple[str, str]:
-    """Which lockwarden and which Python a worker has."""
+    """Return the worker's Lockwarden and Python versions."""
     return __version__, platform.python_version()
 
 

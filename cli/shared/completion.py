@@ -1,8 +1,7 @@
-"""What makes a shell complete the command line: click's scripts, with what they get wrong put right.
+"""Click's shell completion scripts, patched to support `--option=value`.
 
-Where an option and its value stand in one word, such as `--color=al`, click answers for the value alone. bash makes
-three words of it, and click finds no option before the value; zsh would put the answer in the place of the whole word,
-and fish would not offer it.
+Click completes only the value. Unpatched, bash splits the argument into three words, zsh replaces the whole argument
+with the value, and fish offers nothing.
 """
 
 from __future__ import annotations
@@ -37,10 +36,7 @@ complete --no-files --command %(prog_name)s --arguments "(%(complete_func)s)"
 
 
 class _Bash(BashComplete):
-    """Without the `=` between an option and the beginning of its value, which bash makes a word of its own.
-
-    No blank is put behind what only begins a value, such as `https://`.
-    """
+    """Drops the `=` that bash treats as a separate word, and adds no space after prefixes such as `https://`."""
 
     source_template = (
         BashComplete.source_template.replace(
@@ -64,10 +60,9 @@ class _Bash(BashComplete):
 
 
 class _Zsh(ZshComplete):
-    """With such an option taken for what stands before the word, in which names and paths are looked for.
+    """Treats `--option=` as a prefix, and adds no space after partial values.
 
-    For that zsh has to match what is typed itself, which `-U` keeps it from. No blank is put behind what only begins a
-    value.
+    This requires zsh to do its own matching, so `-U` is removed.
     """
 
     source_template = (
@@ -97,7 +92,7 @@ class _Zsh(ZshComplete):
 
 
 class _Fish(FishComplete):
-    """With such an option before each answer, as fish wants it, and with whole descriptions."""
+    """Prepends `--option=` to each candidate and keeps descriptions intact."""
 
     source_template = _FISH
 
@@ -107,7 +102,6 @@ SHELLS: Final = tuple(_KINDS)
 
 
 def script(shell: str, command: click.Command) -> str:
-    """The script for one of the shells, which asks the installed command at every completion."""
-    asking = _KINDS[shell](command, {}, PROGRAM, f"_{PROGRAM.upper()}_COMPLETE")
-    # Not of the class for bash, which would run the bash that it finds first to ask for its version.
-    return ShellComplete.source(asking)
+    completer = _KINDS[shell](command, {}, PROGRAM, f"_{PROGRAM.upper()}_COMPLETE")
+    # Bypass BashComplete.source, which runs the first bash on PATH to check its version.
+    return ShellComplete.source(completer)

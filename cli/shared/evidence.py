@@ -1,4 +1,4 @@
-"""What `check` and the review do with `--evidence`."""
+"""The `--evidence` option of `check` and the TUI."""
 
 from __future__ import annotations
 
@@ -16,23 +16,23 @@ if TYPE_CHECKING:
 def with_evidence(
     given: GivenOptions, options: AuditOptions, runtime: Runtime, *, with_modules: bool = False
 ) -> tuple[OpenedEvidence | None, AuditOptions, Runtime]:
-    """The bundle of `--evidence`, if there is one, with options and a runtime by which nobody else is asked.
+    """Open the bundle, if any, and return it with options and a runtime that use it instead of the network.
 
-    Raises InputError, also for options that mean to ask somebody.
+    Raises InputError for an invalid bundle or an option that needs the network.
     """
     if given.evidence is None:
         return None, options, runtime
     from lockwarden.core.audit.evidence_files import EvidenceTrust, open_evidence, read_age
 
-    asking = (
+    network_options = (
         ("--source", bool(given.source)),
         ("--fresh", given.fresh),
         ("--modules", with_modules),
         ("--insecure-http", bool(given.insecure_http)),
         ("--token-host", bool(given.token_host)),
     )
-    for name, is_given in asking:
-        if is_given:
+    for name, is_set in network_options:
+        if is_set:
             raise InputError(
                 f"{name} and --evidence exclude each other: nobody is asked, and the evidence says what was",
                 hint="leave one of them out",

@@ -1,4 +1,4 @@
-"""How every command ends: with the exit code of its result, or with one sentence; never with a traceback."""
+"""Turn exceptions into error messages and exit codes, without tracebacks."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from lockwarden.core.values.errors import CliConfigError, LockwardenError, OwnFi
 
 
 def run_command(run: Callable[[], int | None]) -> int:
-    """Run a command and return the exit code of the process, with everything that went wrong told on stderr.
+    """Run a command, print any error to stderr and return the exit code.
 
-    An interruption unwinds the command like an error does, so that temporary files go and no process stays.
+    Signals unwind the stack like errors, so temporary files and child processes are cleaned up.
     """
     make_tolerant()
     leave_on_signals()
@@ -24,28 +24,31 @@ def run_command(run: Callable[[], int | None]) -> int:
         return run() or 0
     except click.Abort:
         return BY_SIGNAL + signal.SIGINT
-    except click.exceptions.Exit as leaving:
-        return leaving.exit_code
+    except click.exceptions.Exit as exit_request:
+        return exit_request.exit_code
     except click.ClickException as error:
         complain(error.format_message().rstrip("."), hint=_usage_hint(error))
         return int(ExitCode.UNUSABLE_INPUT)
-    except Exception as error:  # every one, bugs too: nothing ends in a traceback
+    except Exception as error:  # Includes bugs: never show a traceback.
         return _failed(error)
 
 
 def _failed(error: Exception) -> int:
-    """Tell of an error that the command did not turn into a result itself."""
-    known = next((each for each in _leaves(error) if isinstance(each, LockwardenError)), None)
+    expected = next((leaf for leaf in _leaves(error) if isinstance(leaf, LockwardenError)), None)
     first = next(_leaves(error))
-    if isinstance(known, OwnFileError):
-        for diagnostic in known.diagnostics:
-            place = f"{known.path}:{diagnostic.line}" if diagnostic.line else known.path
-            complain(diagnostic.message, hint=diagnostic.hint, prefix=f"{place}: error: ")
-    elif isinstance(known, CliConfigError):
-        for told in known.diagnostics:
-            complain(told.message, hint=told.hint, prefix=f"{told.origin}: {told.severity}: ")
-    elif known is not None:
-        complain(known.message, hint=known.hint)
+    if isinstance(expected, OwnFileError):
+        for diagnostic in expected.diagnostics:
+            location = f"{expected.path}:{diagnostic.line}" if diagnostic.line else expected.path
+            complain(diagnostic.message, hint=diagnostic.hint, prefix=f"{location}: error: ")
+    elif isinstance(expected, CliConfigError):
+        for config_diagnostic in expected.diagnostics:
+            complain(
+                config_diagnostic.message,
+                hint=config_diagnostic.hint,
+                prefix=f"{config_diagnostic.origin}: {config_diagnostic.severity}: ",
+            )
+    elif expected is not None:
+        complain(expected.message, hint=expected.hint)
     elif isinstance(error, OSError):
         name = f" ({error.filename})" if error.filename else ""
         complain(f"the operating system refused{name}: {error.strerror or error}")
@@ -57,7 +60,6 @@ def _failed(error: Exception) -> int:
 
 
 def _leaves(error: BaseException) -> Iterator[BaseException]:
-    """The errors within a group of errors, of tasks that ran side by side; else the error itself."""
     if isinstance(error, BaseExceptionGroup):
         for exception in error.exceptions:
             yield from _leaves(exception)
@@ -66,7 +68,7 @@ def _leaves(error: BaseException) -> Iterator[BaseException]:
 
 
 def _place(error: BaseException) -> str:
-    """Where a bug showed, as `file:line: `."""
+    """Return the innermost traceback frame as `file:line: `."""
     trace = error.__traceback__
     while trace is not None and trace.tb_next is not None:
         trace = trace.tb_next

@@ -1,4 +1,4 @@
-"""How the options look on the command line. Nothing is imported for it but click, so that `--help` answers at once."""
+"""Decorators for options that several commands share. Imports are minimal to keep `--help` fast."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from lockwarden.cli.shared.completion_values import files, platforms, report_for
 from lockwarden.cli.shared.output import COLOUR_SAID
 
 THEME_SAID: Final = "lockwarden.theme"
-"""Under this name the command line keeps which theme was named, in click's context."""
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 FORMATS: Final = ("text", "json")
 REPORTS: Final = (*FORMATS, "markdown", "sarif", "junit")
@@ -96,7 +95,6 @@ _BASE: Final = click.option(
 
 
 def organisation_policy_option(command: _Command) -> _Command:
-    """Give a command the organisation's `--policy`."""
     option = click.option(
         "--policy",
         metavar="FILE",
@@ -122,7 +120,6 @@ CLUSTER: Final = (
 
 
 def cluster_options(command: _Command) -> _Command:
-    """Give a command `--workers` and `--scheduler`."""
     return _with(command, CLUSTER)
 
 
@@ -151,42 +148,35 @@ _EVIDENCE: Final = (
 
 
 def evidence_options(command: _Command) -> _Command:
-    """Give a command the options about evidence bundles."""
     return _with(command, _EVIDENCE)
 
 
 def policy_option(command: _Command) -> _Command:
-    """Give a command `--policy`."""
     return _POLICY(command)
 
 
 def change_options(command: _Command) -> _Command:
-    """Give a command the options about what a lock file is held against."""
     return _with(command, (_BASE, _POLICY))
 
 
 def source_options(command: _Command) -> _Command:
-    """Give a command the options about sources and the cache."""
     return _with(command, _SOURCES)
 
 
 def host_options(command: _Command) -> _Command:
-    """Give a command the options about hosts alone."""
     return _with(command, (_INSECURE, _TOKEN_HOST))
 
 
 def audit_options(command: _Command) -> _Command:
-    """Give a command the options about sources, the cache, the packages that are looked at, and the client."""
     return _with(_with(_with(command, (_CLIENT,)), _PACKAGES), _SOURCES)
 
 
 def registry_options(command: _Command) -> _Command:
-    """Give a command the options about packages and the cache, where nothing but origin registries is asked."""
+    """Add the package and cache options, without `--source`."""
     return _with(_with(command, _PACKAGES), _SOURCES[1:])
 
 
 def compared_format_option(command: _Command) -> _Command:
-    """Give a command `--format` with Markdown among the forms."""
     option = click.option(
         "--format",
         "form",
@@ -205,7 +195,6 @@ def _with(command: _Command, options: Sequence[Callable[[_Command], _Command]]) 
 
 
 def format_option(command: _Command) -> _Command:
-    """Give a command `--format`."""
     option = click.option(
         "--format",
         "form",
@@ -218,12 +207,10 @@ def format_option(command: _Command) -> _Command:
 
 
 def report_options(command: _Command) -> _Command:
-    """Give a command `--format` with every form, and `--report`."""
     return _with(command, _reports(REPORTS, "sarif:lockwarden.sarif"))
 
 
 def organisation_report_options(command: _Command) -> _Command:
-    """The same with the forms of the report about many repositories."""
     return _with(command, _reports(ORGANISATION_REPORTS, "html:report.html"))
 
 
@@ -249,7 +236,6 @@ def _reports(forms: Sequence[str], example: str) -> tuple[Callable[[_Command], _
 
 
 def recursive_option(command: _Command) -> _Command:
-    """Give a command `--recursive`."""
     option = click.option(
         "-r",
         "--recursive",
@@ -260,18 +246,18 @@ def recursive_option(command: _Command) -> _Command:
 
 
 def color_option(commands: Iterable[click.Command]) -> None:
-    """Give commands `--color`. It is about how anything is shown, so that what shows it asks for it."""
+    """Add `--color`. Its value is stored in the Click context, where the output functions read it."""
 
-    def said(context: click.Context, _: click.Parameter, value: str | None) -> None:
+    def store(context: click.Context, _: click.Parameter, value: str | None) -> None:
         if value is not None:
             context.meta[COLOUR_SAID] = value
 
     option = click.Option(
         ["--color"],
         type=click.Choice(("auto", "always", "never")),
-        callback=said,
+        callback=store,
         expose_value=False,
-        is_eager=True,  # what is wrong with other options is told in colours or without, too
+        is_eager=True,  # Also applies to errors in other options.
         help="Colour what is printed. Default: auto, on terminals and in the logs of CI jobs that show it.",
     )
     for command in commands:
@@ -279,9 +265,8 @@ def color_option(commands: Iterable[click.Command]) -> None:
 
 
 def theme_option(commands: Iterable[click.Command]) -> None:
-    """Give commands `--theme`."""
 
-    def said(context: click.Context, _: click.Parameter, value: str | None) -> None:
+    def store(context: click.Context, _: click.Parameter, value: str | None) -> None:
         if value is not None:
             context.meta[THEME_SAID] = value
 
@@ -289,7 +274,7 @@ def theme_option(commands: Iterable[click.Command]) -> None:
         ["--theme"],
         metavar="NAME",
         shell_complete=themes,
-        callback=said,
+        callback=store,
         expose_value=False,
         help="Theme of the screen: auto, dark, light, ansi-dark, ansi-light and others. Default: LOCKWARDEN_THEME, "
         "your settings, the one chosen last, or what fits the terminal.",
@@ -299,11 +284,10 @@ def theme_option(commands: Iterable[click.Command]) -> None:
 
 
 def names_follow_option(command: _Command) -> _Command:
-    """Give a command `--names-follow`, which the command itself heeds."""
+    """Accept `--names-follow`, which the `check` command class handles during parsing."""
     return click.option(NAMES_FOLLOW, is_flag=True, hidden=True, expose_value=False)(command)
 
 
 def lock_file_arguments(command: _Command) -> _Command:
-    """Give a command any number of lock files; none means the current folder's."""
-    # click.Path is for completion only: what is wrong with a path is told where the lock file is read.
+    # click.Path only enables completion. Paths are validated when the lock file is read.
     return click.argument("paths", metavar="[PATH]...", nargs=-1, type=click.Path())(command)

@@ -13,16 +13,14 @@ from lockwarden.core.values.severity import Severity
 
 
 def process_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
-    """What `guarded_runtime` finds; what it notes, and what is wrong with the CLI configuration, is told on stderr."""
     runtime = guarded_runtime(options, paths, recursive=recursive)
-    for words in runtime.notes:
-        complain(words, prefix="lockwarden: note: ")
+    for note in runtime.notes:
+        complain(note, prefix="lockwarden: note: ")
     tell(diagnostic for diagnostic in runtime.diagnostics if diagnostic.severity is not Severity.NOTE)
     return prepare_cache(runtime, options, _print_warning)
 
 
 def tell(diagnostics: Iterable[Diagnostic]) -> None:
-    """Tell on stderr what is wrong with a CLI configuration, each with its place."""
     for diagnostic in diagnostics:
         complain(diagnostic.message, hint=diagnostic.hint, prefix=f"{diagnostic.origin}: {diagnostic.severity}: ")
 

@@ -1,4 +1,4 @@
-"""What an audit tells while it runs, on stderr: a line that stays up to date on a terminal, a few lines in a log."""
+"""Audit progress on stderr: a live bar on a terminal, periodic lines in a log."""
 
 from __future__ import annotations
 
@@ -31,12 +31,11 @@ if TYPE_CHECKING:
     from rich.progress import Progress, ProgressColumn, Task
 
 _LOOK = 1.0
-"""Seconds from one look at whether a log gets a line to the next."""
 
 
 @contextmanager
 def progress() -> Iterator[Report]:
-    """Where to report an audit to. On a terminal, the line is gone when the block ends, also when it ends early."""
+    """Yield a callback for audit events. On a terminal, the bar is erased when the block exits."""
     if sys.stderr is None:
         yield lambda _: None
     elif sys.stderr.isatty():
@@ -48,7 +47,7 @@ def progress() -> Iterator[Report]:
 
 
 class Heard:
-    """What was heard so far; one thread hears, and another one asks."""
+    """Thread-safe progress state, written by the audit and read by the display."""
 
     def __init__(self, clock: Callable[[], float] = monotonic) -> None:
         self._clock = clock
@@ -57,27 +56,24 @@ class Heard:
         self._doing = ""
 
     def report(self, event: AuditEvent) -> None:
-        """Hear one event."""
-        doing = _doing(event)
+        activity = _doing(event)
         with self._lock:
             self._watch.hear(event, self._clock())
-            self._doing = doing or self._doing
+            self._doing = activity or self._doing
 
     def moment(self) -> Pulse:
-        """How it is now."""
         with self._lock:
             return self._watch.moment(self._clock())
 
     def words(self) -> str:
-        """The whole on one line: how long, who keeps silent, who is asked again, what arrives, what is done."""
-        pulse = self.moment()
+        """Return one line with elapsed time, stalled hosts, retries, downloads and the current activity."""
+        snapshot = self.moment()
         with self._lock:
-            doing = "" if pulse.silent else self._doing
-        return printed(" · ".join(filter(None, [*pulse_in_words(pulse), doing])))
+            activity = "" if snapshot.silent else self._doing
+        return printed(" · ".join(filter(None, [*pulse_in_words(snapshot), activity])))
 
 
 def _doing(event: AuditEvent) -> str:
-    """What somebody does now, as far as it is worth a line."""
     match event:
         case LookupStarted():
             return f"{event.address.short} {event.version}: asking {event.source}"
@@ -88,7 +84,7 @@ def _doing(event: AuditEvent) -> str:
         case AuditPlanned() | ProviderAudited() | EarlierAudited() | AuditFinished():
             return ""
         case RequestSent() | BytesArrived() | RequestEnded() | RetryScheduled():
-            return ""  # the pulse tells of them, and for how long
+            return ""  # Already covered by the snapshot.
         case _:
             assert_never(event)
 
@@ -103,48 +99,45 @@ def _on_terminal() -> Iterator[Report]:
 
     ascii_only = signs_of_stderr() is Signs.ASCII
 
-    class OwnConsole(Console):
+    class GlyphAwareConsole(Console):
         @property
         def encoding(self) -> str:
             return "ascii" if ascii_only else super().encoding
 
-    heard = Heard()
-    console = OwnConsole(stderr=True, highlight=False, no_color=not coloured_stderr())
+    state = Heard()
+    console = GlyphAwareConsole(stderr=True, highlight=False, no_color=not coloured_stderr())
     spinner = SpinnerColumn("line" if ascii_only else "dots")
-    with Progress(spinner, BarColumn(bar_width=20), _told(heard, ascii_only), console=console, transient=True) as bar:
-        line = _Line(bar, heard)
+    with Progress(spinner, BarColumn(bar_width=20), _told(state, ascii_only), console=console, transient=True) as bar:
+        line = _Line(bar, state)
         yield line.report
 
 
 def _told(heard: Heard, ascii_only: bool) -> ProgressColumn:
-    """What is told at the end of the line, on one line however long it is; worked out whenever it is drawn."""
+    """Build a single-line column that reads the current status on each redraw."""
     from rich.progress import ProgressColumn
     from rich.table import Column
     from rich.text import Text
 
     from lockwarden.core.values.terminals import in_ascii
 
-    class Told(ProgressColumn):
+    class StatusColumn(ProgressColumn):
         max_refresh = 0.2
 
         def render(self, task: Task) -> Text:
-            of = f"{int(task.completed)}/{int(task.total)}" if task.total is not None else "reading"
-            text = f"{of} {heard.words() or 'providers'}"
+            count = f"{int(task.completed)}/{int(task.total)}" if task.total is not None else "reading"
+            text = f"{count} {heard.words() or 'providers'}"
             return Text(in_ascii(text) if ascii_only else text, no_wrap=True, overflow="ellipsis")
 
-    return Told(table_column=Column(no_wrap=True, overflow="ellipsis"))
+    return StatusColumn(table_column=Column(no_wrap=True, overflow="ellipsis"))
 
 
 class _Line:
-    """The bar, and what is heard beside it."""
-
     def __init__(self, bar: Progress, heard: Heard) -> None:
         self._bar, self._heard = bar, heard
         self._planned = 0
         self._task = bar.add_task("", total=None)
 
     def report(self, event: AuditEvent) -> None:
-        """Show one event."""
         self._heard.report(event)
         if isinstance(event, AuditPlanned):
             self._planned += len(event.releases)
@@ -155,30 +148,28 @@ class _Line:
 
 @contextmanager
 def _in_log() -> Iterator[Report]:
-    """A line now and then."""
-    heard, ended = Heard(), threading.Event()
+    state, ended = Heard(), threading.Event()
 
-    def tell() -> None:
+    def poll() -> None:
         from lockwarden.cli.shared.output import complain
 
-        begun, told = monotonic(), None
+        started, last_logged = monotonic(), None
         while not ended.wait(_LOOK):
             now = monotonic()
-            if is_due(begun, told, now):
-                told = now
-                complain(log_line(heard), prefix="lockwarden: ")
+            if is_due(started, last_logged, now):
+                last_logged = now
+                complain(log_line(state), prefix="lockwarden: ")
 
-    teller = threading.Thread(target=tell, name="lockwarden-progress", daemon=True)
-    teller.start()
+    thread = threading.Thread(target=poll, name="lockwarden-progress", daemon=True)
+    thread.start()
     try:
-        yield heard.report
+        yield state.report
     finally:
         ended.set()
-        teller.join()
+        thread.join()
 
 
 def log_line(heard: Heard) -> str:
-    """What a log is told."""
-    pulse = heard.moment()
-    done = f"{pulse.done} of {pulse.total} providers" if pulse.total else ""
-    return "; ".join(filter(None, [done, *pulse_in_words(pulse)]))
+    snapshot = heard.moment()
+    done = f"{snapshot.done} of {snapshot.total} providers" if snapshot.total else ""
+    return "; ".join(filter(None, [done, *pulse_in_words(snapshot)]))

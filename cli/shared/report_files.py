@@ -1,4 +1,4 @@
-"""Reports that go to files beside the one on stdout, as `FORM:FILE`."""
+"""The `--report FORMAT:FILE` option."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ from lockwarden.core.values.errors import InputError
 
 
 class ReportFile(Struct, frozen=True):
-    """One report that goes to a file beside the one on stdout."""
+    """A report to write in addition to the one on stdout."""
 
     form: str
     path: Path
 
     def write(self, report: str) -> None:
-        """Write it whole. Raises SaveError."""
+        """Write the report. Raises SaveError."""
         write_named_file(self.path, report.encode("utf-8", "backslashreplace"), what=f"the {self.form} report")
 
 
 def report_file(text: str, forms: Collection[str]) -> ReportFile:
-    """What a word of the command line asks for. Raises InputError."""
+    """Parse `FORMAT:FILE`. Raises InputError."""
     form, colon, name = text.partition(":")
     if not colon or not name or "\0" in name or form not in forms:
         raise InputError(

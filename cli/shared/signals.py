@@ -1,6 +1,6 @@
-"""Signals that ask the program to leave: it unwinds as after an error and leaves nothing behind.
+"""Clean shutdown on termination signals.
 
-While coroutines run, a signal cancels them and waits until they have cleaned up; anywhere else it raises SystemExit.
+A signal cancels running coroutines and waits for their cleanup. Outside the event loop it raises SystemExit.
 """
 
 from __future__ import annotations
@@ -19,12 +19,11 @@ SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 _OTHER_PROGRAM = threading.Event()
-"""Set while another program has the keyboard."""
 
 
 @contextmanager
 def another_program_has_the_keyboard() -> Iterator[None]:
-    """What is pressed to interrupt that program does not end this one, which the terminal tells, too, meanwhile."""
+    """Ignore Ctrl+C while a child such as an editor runs. The terminal sends it to both processes."""
     _OTHER_PROGRAM.set()
     try:
         yield
@@ -33,10 +32,7 @@ def another_program_has_the_keyboard() -> Iterator[None]:
 
 
 def leave_on_signals() -> None:
-    """Make every signal of SIGNALS raise SystemExit from now on, in the whole process.
-
-    One that is ignored stays so: whoever started the program wants it to go on in the background.
-    """
+    """Raise SystemExit on termination signals, except those that the parent process (such as nohup) ignores."""
     for number in _heeded():
         signal.signal(number, _leave)
 
@@ -50,30 +46,30 @@ def _leave(number: int, _frame: FrameType | None) -> None:
 
 
 def run_to_end(main: Coroutine[Any, Any, _Result]) -> _Result:
-    """Run a coroutine to its end. Raises SystemExit when a signal came, after the coroutine has cleaned up."""
+    """Run a coroutine. On a signal, cancel it, wait for its cleanup and raise SystemExit."""
     import asyncio
 
     received: list[int] = []
 
-    async def guarded() -> _Result:
+    async def run_with_handlers() -> _Result:
         task = asyncio.current_task()
         loop = asyncio.get_running_loop()
 
-        def leave(number: int) -> None:
+        def cancel(number: int) -> None:
             if number == signal.SIGINT and _OTHER_PROGRAM.is_set():
                 return
-            # Only the first one counts: another must not interrupt the cleaning up.
+            # Cancel only once, so that a second signal cannot interrupt the cleanup.
             if not received and task is not None:
                 task.cancel()
             received.append(number)
 
         for number in _heeded():
-            loop.add_signal_handler(number, leave, number)
+            loop.add_signal_handler(number, cancel, number)
         return await main
 
     with _handlers_kept():
         try:
-            result = asyncio.run(guarded())
+            result = asyncio.run(run_with_handlers())
         except asyncio.CancelledError:
             if not received:
                 raise
@@ -84,7 +80,7 @@ def run_to_end(main: Coroutine[Any, Any, _Result]) -> _Result:
 
 @contextmanager
 def _handlers_kept() -> Iterator[None]:
-    """Restore the signal handlers, which a loop resets to the system's when it is closed."""
+    """Restore the signal handlers, which asyncio resets when it closes its loop."""
     before = {number: signal.getsignal(number) for number in _heeded()}
     try:
         yield

@@ -1,6 +1,6 @@
-"""Asks the terminal what its background is, while the program does something else: nobody waits for the answer.
+"""Query the terminal's background colour without blocking startup.
 
-An answer that comes too late is taken out of what is typed (`tui/terminal.py`).
+`tui/terminal.py` filters a late response out of the keyboard input.
 """
 
 from __future__ import annotations
@@ -17,23 +17,23 @@ from lockwarden.core.system.environment import environment
 from lockwarden.core.values.terminals import light_background
 
 _QUESTION: Final = b"\x1b]11;?\x1b\\"
-"""“What is the background?” (OSC 11, as of xterm)."""
+"""The xterm OSC 11 sequence."""
 _ANSWER: Final = re.compile(rb"\x1b\]11;([^\x07\x1b]*)(?:\x07|\x1b\\)")
 _SILENT: Final = frozenset({"", "dumb", "unknown", "linux"})
-"""Terminals that would not answer, or show the question."""
+"""These ignore the query or print it."""
 _PIECE: Final = 4096
 _PATIENCE: Final = 0.2
-"""Seconds that are waited for the answer where the program ends early: a shell would take it for something typed."""
+"""How long to wait for the response on early exit, so that the shell does not read it as input."""
 
 
 class BackgroundQuestion:
-    """The question, from when it is asked to when the answer is taken; then the terminal is as it was."""
+    """Context manager that sends the query on entry and restores the terminal mode on exit."""
 
     def __init__(self, *, wanted: bool) -> None:
         self._attributes: list[Any] | None = None
         self._wanted = wanted and environment().get("TERM", "") not in _SILENT
         self.typed = b""
-        """What a person typed meanwhile."""
+        """Keyboard input received while the query was pending."""
 
     def __enter__(self) -> Self:
         if self._wanted and sys.stdin is not None and sys.__stderr__ is not None:
@@ -46,37 +46,37 @@ class BackgroundQuestion:
 
         if not os.isatty(terminal):
             return
-        number = sys.stdin.fileno()
+        descriptor = sys.stdin.fileno()
         with contextlib.suppress(termios.error):
-            attributes = termios.tcgetattr(number)
+            attributes = termios.tcgetattr(descriptor)
             quiet = [*attributes[:3], attributes[3] & ~(termios.ECHO | termios.ICANON), *attributes[4:]]
-            termios.tcsetattr(number, termios.TCSANOW, quiet)
+            termios.tcsetattr(descriptor, termios.TCSANOW, quiet)
             self._attributes = attributes
             os.write(terminal, _QUESTION)
 
     def is_light(self) -> bool | None:
-        """Whether the background is light, as far as the terminal has answered; None where nobody knows."""
+        """Return whether the background is light, or None if unknown. Does not wait."""
         return light_background(self._taken(0).decode("ascii", "replace"), environment())
 
     def _taken(self, seconds: float) -> bytes:
-        """What came until now, and in so many seconds; puts the terminal back."""
+        """Read the response with a timeout and restore the terminal mode."""
         if self._attributes is None:
             return b""
         import termios
 
-        number, got = sys.stdin.fileno(), b""
+        descriptor, received = sys.stdin.fileno(), b""
         with contextlib.suppress(OSError, ValueError):
-            while not _ANSWER.search(got) and select.select([number], [], [], seconds)[0]:
-                piece = os.read(number, _PIECE)
-                if not piece:
+            while not _ANSWER.search(received) and select.select([descriptor], [], [], seconds)[0]:
+                chunk = os.read(descriptor, _PIECE)
+                if not chunk:
                     break
-                got += piece
+                received += chunk
         with contextlib.suppress(termios.error):
-            termios.tcsetattr(number, termios.TCSANOW, self._attributes)
+            termios.tcsetattr(descriptor, termios.TCSANOW, self._attributes)
         self._attributes = None
-        found = _ANSWER.search(got)
-        self.typed = _ANSWER.sub(b"", got)
-        return found[1] if found else b""
+        match = _ANSWER.search(received)
+        self.typed = _ANSWER.sub(b"", received)
+        return match[1] if match else b""
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None

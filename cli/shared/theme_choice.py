@@ -1,4 +1,4 @@
-"""Which theme a person has chosen, and where; what they choose on the screen is kept for the next time."""
+"""Select the TUI theme and remember the user's last choice."""
 
 from __future__ import annotations
 
@@ -15,32 +15,31 @@ VARIABLE: Final = "LOCKWARDEN_THEME"
 SETTING: Final = "theme"
 _KEPT: Final = "theme"
 _LONGEST: Final = 64
-"""Bytes of a theme's name."""
 
 
 def theme_said(settings: UserSettings) -> tuple[str, str]:
-    """Where a theme was chosen, and which; both empty where the terminal decides.
+    """Return where the theme was set and its name. Both are empty if it should be auto-detected.
 
-    The command line comes before the variable, that before the settings, and these before what was chosen last.
+    Precedence: command line, environment, settings, last choice.
     """
     context = click.get_current_context(silent=True)
-    line = None if context is None else context.meta.get(THEME_SAID)
-    said = (("--theme", line or ""), (VARIABLE, environment().get(VARIABLE, "")), (SETTING, settings.theme))
-    by, name = next((each for each in said if each[1]), ("", ""))
-    if by:
-        return by, "" if name == AUTO else name
+    option = None if context is None else context.meta.get(THEME_SAID)
+    candidates = (("--theme", option or ""), (VARIABLE, environment().get(VARIABLE, "")), (SETTING, settings.theme))
+    origin, name = next((candidate for candidate in candidates if candidate[1]), ("", ""))
+    if origin:
+        return origin, "" if name == AUTO else name
     return "", _kept()
 
 
 def keep_theme(name: str, settings: UserSettings) -> str:
-    """Keep a theme for the next time; returns what to tell of it."""
-    by, _ = theme_said(settings)
-    if by:
-        return f"until you leave; the next time {settings.path if by == SETTING else by} decides again"
+    """Save the theme for future sessions and return a status message."""
+    origin, _ = theme_said(settings)
+    if origin:
+        return f"until you leave; the next time {settings.path if origin == SETTING else origin} decides again"
     try:
-        folder = state_folder()
-        folder.mkdir(parents=True, exist_ok=True, mode=0o700)
-        (folder / _KEPT).write_text(f"{name}\n", encoding="utf-8")
+        directory = state_folder()
+        directory.mkdir(parents=True, exist_ok=True, mode=0o700)
+        (directory / _KEPT).write_text(f"{name}\n", encoding="utf-8")
     except OSError as error:
         return f"until you leave; it cannot be kept: {error.strerror}"
     return "also the next time"

@@ -1,4 +1,4 @@
-"""The user's settings in this process: read once a command, and never from what is under review."""
+"""Load the user's settings, unless the change under review could have modified them."""
 
 from __future__ import annotations
 
@@ -26,10 +26,7 @@ NO_SETTINGS: Final = UserSettings()
 def settings_here(
     paths: Iterable[str] = (), *, recursive: bool = False, insecure_http: tuple[str, ...] = ()
 ) -> UserSettings:
-    """The user's settings; none where there is no file, and none, with a note, where a change could write it.
-
-    Raises SettingsError for what is wrong with them.
-    """
+    """Return the settings, or defaults if the file is missing or untrusted. Raises SettingsError."""
     path = settings_file()
     data = read_own_file(path, name=str(path), limit=MAX_BYTES, error=SettingsError, follow_links=True)
     if data is None:
@@ -48,19 +45,16 @@ def settings_here(
 
 
 def _under_review(path: Path, paths: tuple[str, ...], *, recursive: bool) -> bool:
-    """Whether whoever writes the repositories of `paths` could write the file, or what the way to it leads over."""
+    """Return whether the file, or any path component leading to it, is inside a reviewed repository."""
     if Reach.of(paths).entered(path, Path.cwd()) is not None:
         return True
     roots = Reach.of((str(path.parent),)).roots if recursive else ()
-    below = [Path(os.path.realpath(each)) for each in paths]
-    return any(root.is_relative_to(folder) for root in roots for folder in below)
+    searched = [Path(os.path.realpath(name)) for name in paths]
+    return any(root.is_relative_to(directory) for root in roots for directory in searched)
 
 
 def options_with(settings: UserSettings, given: GivenOptions) -> AuditOptions:
-    """The options of the command line; sources and platforms that it does not name are those of the settings.
-
-    Raises InputError for an option that cannot be used.
-    """
+    """Parse the options, taking default sources and platforms from the settings. Raises InputError."""
     options = read_options(given, directory=Path.cwd(), current=current_platform())
     sources = settings.sources if not given.source else ()
     platforms = settings.platforms if not given.platform else None
@@ -80,5 +74,5 @@ def options_with(settings: UserSettings, given: GivenOptions) -> AuditOptions:
 
 
 def options_here(given: GivenOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> AuditOptions:
-    """The options of a command, with the defaults of the user's settings. Raises InputError, also for the settings."""
+    """Load the settings and merge them with the options. Raises InputError."""
     return options_with(settings_here(paths, recursive=recursive, insecure_http=given.insecure_http), given)

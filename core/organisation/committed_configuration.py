@@ -1,4 +1,4 @@
-"""A configuration as a commit has it: which providers it requires, without a working tree."""
+"""Read a configuration's required providers from a commit, without a working tree."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import GitError
 
 _ROOT: Final = Path("/repository")
-"""Stands for the root of the tree, so that a way out of it leads to something that does not lie in it."""
+"""A placeholder root, so that paths that escape the repository can be detected."""
 
 
 def required_at(git: Git, commit: str, folder: bytes) -> Required:
-    """What the root module in a folder of a commit requires, by OpenTofu's rules. It blocks, and raises nothing."""
+    """Return the providers that a root module requires under OpenTofu's rules. Does not raise."""
     limits = Limits()
     root = _ROOT / os.fsdecode(folder) if folder else _ROOT
     return required_in(root, CommittedFiles(git, commit, limits), client=Client.OPENTOFU, limits=limits)
 
 
 class CommittedFiles:
-    """The files of a commit, as many as the limits allow."""
+    """Read access to a commit's files, within resource limits."""
 
     within = _ROOT
 
@@ -38,26 +38,26 @@ class CommittedFiles:
         self._spent = Spending(limits)
 
     def folder(self, path: Path) -> Folder | None:
-        """The names in a folder; None where there is none. Raises UnreadableProblem."""
+        """List a directory, or return None if it does not exist. Raises UnreadableProblem."""
         try:
             names = names_in(self._git, self._commit, self._place(path))
         except GitError as error:
             raise UnreadableProblem(error.message) from error
         if names is None:
             return None
-        some = tuple(map(os.fsdecode, names[: self._limits.names]))
-        return Folder(path=path, names=some, complete=len(some) == len(names))
+        limited = tuple(map(os.fsdecode, names[: self._limits.names]))
+        return Folder(path=path, names=limited, complete=len(limited) == len(names))
 
     def body(self, path: Path) -> Body | None:
-        """What a configuration file says; None for a folder. Raises UnreadableProblem."""
+        """Parse a configuration file, or return None for a directory. Raises UnreadableProblem."""
         self._spent.count_file()
         try:
-            found = read_file(self._git, self._commit, self._place(path))
+            blob = read_file(self._git, self._commit, self._place(path))
         except GitError as error:
             if error.code == "folder":
                 return None
             raise UnreadableProblem(error.message) from error
-        return body_of(self._spent.count_bytes(b"" if found is None else found[1]), path.name)
+        return body_of(self._spent.count_bytes(b"" if blob is None else blob[1]), path.name)
 
     def _place(self, path: Path) -> bytes:
         if path != _ROOT and _ROOT not in path.parents:

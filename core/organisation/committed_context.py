@@ -1,8 +1,7 @@
-"""By what the lock files of one repository are judged: the organisation's policy, and what the repository itself says.
+"""Load the policies and approvals that apply to a repository's committed lock files.
 
-A repository's own policy and approvals count as they are at one revision of the operator's choice, by default what the
-clone stands on: no branch or pull request chooses that. What another revision brings of them counts for nothing there.
-Beside the organisation's policy that of the repository counts as well, each alone, and the strictest outcome stands.
+They are read from one revision that the operator chooses (default: HEAD), so an audited branch cannot change them. The
+organisation and repository policies are evaluated separately, and the stricter outcome applies.
 """
 
 from __future__ import annotations
@@ -35,11 +34,10 @@ from lockwarden.core.workspace.files.policy_files import FoundPolicy, load_polic
 from lockwarden.core.workspace.files.policy_named_files import committed_beside
 
 _NO_PLAIN_FILE: Final = frozenset({"not-a-file", "too-large"})
-"""Codes of what a revision has in the place of a policy or of approvals."""
 
 
 class CommittedStandards(Struct, frozen=True, kw_only=True):
-    """What counts for one lock file."""
+    """The policy and approvals for one lock file."""
 
     policy: Policy
     approvals: Approvals
@@ -49,10 +47,10 @@ class CommittedStandards(Struct, frozen=True, kw_only=True):
 
 
 class OrganisationPolicy:
-    """The policy that the operator named, and policies of repositories, each of which is parsed once."""
+    """The organisation-wide policy, with a cache of its combinations with repository policies."""
 
     def __init__(self, found: FoundPolicy | None) -> None:
-        """Raises PolicyError when the policy cannot be used."""
+        """Raises PolicyError for an invalid policy."""
         self.policy = NO_POLICY if found is None else load_policy(found)
         self.files: tuple[StandardFile, ...] = ()
         if found is not None:
@@ -61,25 +59,27 @@ class OrganisationPolicy:
         self._lock = Lock()
 
     def with_own(self, data: bytes, *, name: str, folder: Path, files: NamedFile) -> Policy:
-        """The organisation's policy, and a repository's own beside it: both count. Raises PolicyError.
+        """Combine with a repository's policy. Raises PolicyError.
 
-        Equal policies give the same value, so that what they judge alike is judged once.
+        Identical policies return the same object, so their evaluations can be shared.
         """
-        # Mirrors can be folders, keys, roots and lists of signers are files: all else is the same wherever it lies.
-        placed = any(word in data for word in (b"mirror", b"public_key", b"trusted_root", b"allowed_signers"))
-        key = (name, folder if placed else Path(), data)
+        # Only these settings can contain paths that are relative to the policy file.
+        has_paths = any(keyword in data for keyword in (b"mirror", b"public_key", b"trusted_root", b"allowed_signers"))
+        key = (name, folder if has_paths else Path(), data)
         with self._lock:
             if key not in self._with:
-                own = policy_of(data, path=name, folder=folder, files=files)
-                self._with[key] = together((self.policy, own) if self.policy.path else (own,))
+                repository_policy = policy_of(data, path=name, folder=folder, files=files)
+                self._with[key] = together(
+                    (self.policy, repository_policy) if self.policy.path else (repository_policy,)
+                )
             return self._with[key]
 
 
 class RepositoryStandards:
-    """The standards of one repository's lock files, as a revision has them. Everything here blocks."""
+    """Loads policies and approvals from a repository's trusted commit."""
 
     def __init__(self, git: Git, trusted: Commit, organisation: OrganisationPolicy, *, now: datetime) -> None:
-        """`trusted` is the commit whose policy and approvals count; `now` the time at which keys hold."""
+        """`now` is used to check key expiry."""
         self._git = git
         self._now = now
         self._trusted = trusted
@@ -88,27 +88,26 @@ class RepositoryStandards:
         self._approvals: tuple[Approvals, tuple[StandardFile, ...], tuple[Problem, ...]] | None = None
 
     def of(self, place: bytes) -> CommittedStandards:
-        """What counts for the lock file at a path, which the trusted commit need not have.
+        """Load the context for a lock file, which need not exist in the trusted commit.
 
-        A policy or approvals that cannot be read count for nothing, and leave the answer open by a problem. Raises
-        GitError when git could not look at all.
+        An unreadable policy or approvals file is skipped and makes the result incomplete. Raises GitError if Git fails.
         """
         policy = self._organisation.policy
         files = self._organisation.files
         problems: tuple[Problem, ...] = ()
         try:
-            found = nearest(self._git, self._trusted.id, place, os.fsencode(POLICY_FILE_NAME))
-            if found is not None:
-                name = os.fsdecode(found[0])
-                folder = self._git.folder / Path(name).parent
-                beside = committed_beside(name, lambda path: read_plain(self._git, self._trusted.id, path))
-                policy = self._organisation.with_own(found[1], name=name, folder=folder, files=beside)
-                files = (*files, self._told(name, found[1]))
+            policy_blob = nearest(self._git, self._trusted.id, place, os.fsencode(POLICY_FILE_NAME))
+            if policy_blob is not None:
+                name = os.fsdecode(policy_blob[0])
+                directory = self._git.folder / Path(name).parent
+                read_sibling = committed_beside(name, lambda path: read_plain(self._git, self._trusted.id, path))
+                policy = self._organisation.with_own(policy_blob[1], name=name, folder=directory, files=read_sibling)
+                files = (*files, self._told(name, policy_blob[1]))
         except GitError as error:
             problems = (self._unreadable(error),)
         except PolicyError as error:
             problems = (self._unreadable(error),)
-        approvals, approval_files, about_approvals = self._own_approvals()
+        approvals, approval_files, approval_problems = self._own_approvals()
         marked, verdict = judge_signature(approvals, self._signature if approvals.path else None, policy, self._now)
         approvals, unsigned = as_wanted(marked, policy)
         approval_files = tuple(replace(file, signature=verdict) for file in approval_files)
@@ -117,7 +116,7 @@ class RepositoryStandards:
             approvals=approvals,
             policy_files=files,
             approval_files=approval_files,
-            problems=(*problems, *about_approvals, *unsigned),
+            problems=(*problems, *approval_problems, *unsigned),
         )
 
     def _own_approvals(self) -> tuple[Approvals, tuple[StandardFile, ...], tuple[Problem, ...]]:
@@ -138,7 +137,7 @@ class RepositoryStandards:
             return NO_APPROVALS, (), (self._unreadable(error),)
 
     def _read_signature(self) -> bytes | None:
-        """What lies beside the approvals; what is no plain file is no signature, and nothing that could be one."""
+        """Read the approvals signature. A non-regular or oversized file yields an empty, invalid signature."""
         for name in SIGNATURE_FILES:
             try:
                 data = read_plain(self._git, self._trusted.id, os.fsencode(name))

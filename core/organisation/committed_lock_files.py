@@ -1,4 +1,4 @@
-"""The lock files that one repository has at one revision, read from its objects: no working tree has a say."""
+"""Read a repository's lock files from Git objects, ignoring the working tree."""
 
 from __future__ import annotations
 
@@ -37,21 +37,19 @@ from lockwarden.core.workspace.lock_files import Loaded, loaded_by
 
 HEAD: Final = "HEAD"
 MOST_FILES: Final = 2_000
-"""So many lock files of one repository are read; further ones are counted and told."""
+"""Lock files beyond this limit are skipped and reported."""
 _LIMITS: Final = GitLimits(listing_bytes=64 * 1024 * 1024)
-"""Several repositories are read at the same time."""
+"""Kept low because several repositories are read concurrently."""
 
 
 class CommittedFile(Struct, frozen=True, kw_only=True):
-    """One lock file of a repository, as it was read."""
-
     path: str
-    """In the repository, with slashes."""
+    """POSIX path relative to the repository root."""
     loaded: Loaded
 
 
 class CommittedState(Struct, frozen=True, kw_only=True):
-    """One repository at one revision: its lock files, and what is wrong with it."""
+    """The lock files and problems of one repository at one revision."""
 
     place: RepositoryRef
     commit: str = ""
@@ -60,7 +58,7 @@ class CommittedState(Struct, frozen=True, kw_only=True):
 
 
 class LockFileReader:
-    """Reads lock files from bytes. Equal ones are parsed once and share their entries, so that they are judged once."""
+    """Parses lock files. Identical files share their entries, so they are parsed and evaluated once."""
 
     def __init__(self, second_reader: SecondReader, client: Client | None) -> None:
         self._second_reader = second_reader
@@ -69,27 +67,24 @@ class LockFileReader:
         self._lock = Lock()
 
     def read(self, data: bytes, *, label: str, git: Git, commit: str, folder: bytes) -> LockFile:
-        """A lock file as its client reads it; `label` is what it is called. Raises LockFileError."""
-        with self._lock:  # the second reader's grammar is one for all
-            known = self._known.get(data)
-            if known is None:
-                known = parse(data, path=label, second_reader=self._second_reader, client=self._client)
-                self._known[data] = known
+        """Parse a lock file under its client's rules, with `label` as its path. Raises LockFileError."""
+        with self._lock:  # All threads share one parser.
+            parsed = self._known.get(data)
+            if parsed is None:
+                parsed = parse(data, path=label, second_reader=self._second_reader, client=self._client)
+                self._known[data] = parsed
             required = partial(required_at, git, commit, folder)
-            found = replace(known, path=label)
-            return as_client_reads(found, self._second_reader, client=self._client, required=required)
+            lock_file = replace(parsed, path=label)
+            return as_client_reads(lock_file, self._second_reader, client=self._client, required=required)
 
     def forget(self, data: bytes) -> None:
-        """Drop what was parsed of these bytes, so that memory is free again. They may be read anew."""
+        """Evict a parsed file to free memory."""
         with self._lock:
             self._known.pop(data, None)
 
 
 class StateReader:
-    """Reads repositories, from any thread.
-
-    What is wrong with one repository is a problem in its state. It never stops the others.
-    """
+    """Thread-safe repository reader. An error in one repository is recorded and does not stop the others."""
 
     def __init__(
         self,
@@ -100,7 +95,7 @@ class StateReader:
         now: datetime,
         standards_at: str = HEAD,
     ) -> None:
-        """`now` is the time at which keys that sign hold or have expired."""
+        """`now` is used to check key expiry."""
         self._now = now
         self._environ = environ
         self._files = files
@@ -108,7 +103,7 @@ class StateReader:
         self._standards_at = standards_at
 
     def read(self, place: RepositoryRef) -> CommittedState:
-        """All lock files of a repository at its revision. Raises ToolError without git."""
+        """Read all lock files at the requested revision. Raises ToolError if Git is missing."""
         if place.folder is None:
             return CommittedState(place=place, problems=() if place.problem is None else (place.problem,))
         try:
@@ -120,16 +115,18 @@ class StateReader:
             return _refused(place, ProblemCode.REVISION_UNKNOWN, error.message, error.hint)
         except GitError as error:
             return _refused(place, ProblemCode.REPOSITORY_UNREADABLE, error.message, error.hint)
-        wanted = [each for each in listed if is_lock_file(each.path) and each.kind is not ObjectKind.SUBMODULE]
-        standards = RepositoryStandards(git, trusted, self._policy, now=self._now)
-        room = _Room()
-        files = [self._file(git, commit, each, standards, place, room) for each in wanted[:MOST_FILES]]
+        lock_entries = [
+            entry for entry in listed if is_lock_file(entry.path) and entry.kind is not ObjectKind.SUBMODULE
+        ]
+        loader = RepositoryStandards(git, trusted, self._policy, now=self._now)
+        budget = _Room()
+        files = [self._file(git, commit, entry, loader, place, budget) for entry in lock_entries[:MOST_FILES]]
         return CommittedState(
-            place=place, commit=commit.id, files=tuple(files), problems=tuple(_about(place, listed, wanted))
+            place=place, commit=commit.id, files=tuple(files), problems=tuple(_about(place, listed, lock_entries))
         )
 
     def forget(self, state: CommittedState) -> None:
-        """Drop what was parsed of a repository's lock files. Call it once the state is not used any more."""
+        """Evict the lock files of a state that is no longer needed."""
         for file in state.files:
             if file.loaded.lock_file is not None:
                 self._files.forget(file.loaded.lock_file.data)
@@ -149,39 +146,39 @@ class StateReader:
         if loaded.lock_file is None:
             return CommittedFile(path=path, loaded=replace(loaded, path=label))
         try:
-            held = standards.of(listed.path)
+            committed = standards.of(listed.path)
         except GitError as error:
             unreadable = LockFileError(error.message, path=label, hint=error.hint)
             return CommittedFile(path=path, loaded=loaded_by(partial(_raise, unreadable)))
-        found = Standards(
-            policy=held.policy,
-            approvals=held.approvals,
-            policy_files=held.policy_files,
-            approval_files=held.approval_files,
-            problems=held.problems,
+        context = Standards(
+            policy=committed.policy,
+            approvals=committed.approvals,
+            policy_files=committed.policy_files,
+            approval_files=committed.approval_files,
+            problems=committed.problems,
             now=self._now,
         )
-        return CommittedFile(path=path, loaded=replace(loaded, standards=found))
+        return CommittedFile(path=path, loaded=replace(loaded, standards=context))
 
     def _read(self, git: Git, commit: Commit, place: bytes, label: str, room: _Room) -> LockFile:
         try:
-            found = read_file(git, commit.id, place)
+            blob = read_file(git, commit.id, place)
         except GitError as error:
             raise LockFileError(error.message, path=label, hint=error.hint) from error
-        data = b"" if found is None else found[1]
+        data = b"" if blob is None else blob[1]
         room.take(data, label)
         return self._files.read(data, label=label, git=git, commit=commit.id, folder=place.rpartition(b"/")[0])
 
 
 class _Room:
-    """What the lock files of one repository may take together, equal ones once."""
+    """Limits the total size of a repository's distinct lock files."""
 
     def __init__(self) -> None:
         self._left = MAX_BYTES
         self._seen: set[bytes] = set()
 
     def take(self, data: bytes, label: str) -> None:
-        """Raises LockFileError when it is too much."""
+        """Count a file against the budget. Raises LockFileError if it does not fit."""
         digest = hashlib.sha256(data).digest()
         if digest in self._seen:
             return
@@ -193,7 +190,6 @@ class _Room:
 
 
 def repository_label(place: RepositoryRef) -> str:
-    """A repository's name with its revision."""
     return f"{place.name}@{place.revision}" if place.revision else place.name
 
 
@@ -207,10 +203,10 @@ def _refused(place: RepositoryRef, code: ProblemCode, message: str, hint: str) -
 
 
 def _about(place: RepositoryRef, listed: tuple[Listed, ...], wanted: list[Listed]) -> list[RepositoryProblem]:
-    """What of a repository was not looked at, or is not there."""
-    told = []
+    """Report skipped lock files, skipped submodules and repositories without a lock file."""
+    problems = []
     if len(wanted) > MOST_FILES:
-        told.append(
+        problems.append(
             RepositoryProblem(
                 code=ProblemCode.REPOSITORY_TOO_LARGE,
                 severity=Severity.ERROR,
@@ -219,22 +215,22 @@ def _about(place: RepositoryRef, listed: tuple[Listed, ...], wanted: list[Listed
             )
         )
     if not wanted:
-        told.append(
+        problems.append(
             RepositoryProblem(
                 code=ProblemCode.REPOSITORY_WITHOUT_LOCK_FILE,
                 severity=Severity.NOTE,
                 message=f"it has no lock file at {place.revision or HEAD}",
             )
         )
-    inner = [each for each in listed if each.kind is ObjectKind.SUBMODULE]
-    if inner:
-        more = f" and {len(inner) - 1} more" if len(inner) > 1 else ""
-        told.append(
+    submodules = [entry for entry in listed if entry.kind is ObjectKind.SUBMODULE]
+    if submodules:
+        more = f" and {len(submodules) - 1} more" if len(submodules) > 1 else ""
+        problems.append(
             RepositoryProblem(
                 code=ProblemCode.SUBMODULE_NOT_LOOKED_AT,
                 severity=Severity.NOTE,
-                message=f"the submodule {shown(inner[0].path)}{more} was not looked at",
+                message=f"the submodule {shown(submodules[0].path)}{more} was not looked at",
                 hint="name its own clone",
             )
         )
-    return told
+    return problems

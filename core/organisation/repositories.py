@@ -1,7 +1,7 @@
-"""Which repositories an operator means: by their folders, by folders of clones, by patterns and by lists.
+"""Find repositories from directories, glob patterns and list files.
 
-What lies in a folder of clones may be the doing of whoever is cloned there. So links in it are told and not followed,
-and nothing is looked for within a clone.
+A directory of clones is untrusted: symlinks are reported but not followed, and clones are not searched for nested
+repositories.
 """
 
 from __future__ import annotations
@@ -39,25 +39,20 @@ class ListedRepository(Struct, frozen=True, kw_only=True):
 
     name: str
     revision: str
-    """Empty where the line says none."""
     line: int
 
 
 def split_revision(text: str) -> tuple[str, str]:
-    """What stands before and behind the last `@` that begins a revision; the latter is empty where there is none.
+    """Split `NAME@REVISION` at the last separator. The revision may be empty.
 
-    `@{` is part of a revision, as in `main@{yesterday}`, and begins none. Where the name itself has an `@`, one more at
-    its end ends it: `team@work@` is the folder `team@work` without a revision.
+    The `@` in `main@{yesterday}` is not a separator. For a name that contains `@`, append another: `team@work@`.
     """
-    places = [match.start() for match in _REVISION.finditer(text)]
-    return (text, "") if not places else (text[: places[-1]], text[places[-1] + 1 :])
+    separators = [match.start() for match in _REVISION.finditer(text)]
+    return (text, "") if not separators else (text[: separators[-1]], text[separators[-1] + 1 :])
 
 
 def read_list(path: Path, *, name: str) -> tuple[ListedRepository, ...]:
-    """The repositories of a list, in its order; `name` is what it is called.
-
-    Raises InputError when it cannot be read or names none.
-    """
+    """Read a list file, using `name` in errors. Raises InputError if it is unreadable or empty."""
     if path.name == LOCK_FILE_NAME:
         raise InputError(f"{name} is a lock file, and no list of repositories", hint="lockwarden check looks at it")
     try:
@@ -71,67 +66,64 @@ def read_list(path: Path, *, name: str) -> tuple[ListedRepository, ...]:
         text = decode_text(data)
     except UnicodeDecodeError as error:
         raise InputError(f"the list {name} is not UTF-8", hint="Save the file as UTF-8.") from error
-    found = tuple(_lines(name, text))
-    if not found:
+    repositories = tuple(_lines(name, text))
+    if not repositories:
         raise InputError(f"the list {name} names no repository", hint=_FORM)
-    return found
+    return repositories
 
 
 def _lines(list_name: str, text: str) -> list[ListedRepository]:
-    found = []
-    for number, whole in enumerate(text.split("\n"), start=1):
-        line = _COMMENT.sub("", whole).strip()
+    repositories = []
+    for number, raw_line in enumerate(text.split("\n"), start=1):
+        line = _COMMENT.sub("", raw_line).strip()
         if not line:
             continue
         name, revision = split_revision(line)
         if not name or _CONTROL.search(line):
             raise InputError(f"{list_name}:{number}: “{reveal(line)}” names no repository", hint=_FORM)
-        found.append(ListedRepository(name=name.rstrip(), revision=revision.lstrip(), line=number))
-    return found
+        repositories.append(ListedRepository(name=name.rstrip(), revision=revision.lstrip(), line=number))
+    return repositories
 
 
 MOST_REPOSITORIES: Final = 20_000
-"""Repositories of one run."""
 _MOST_FOLDERS: Final = 200_000
-"""So many folders are looked into in search of clones; more are an error."""
 _DEPTH: Final = 8
-"""Folders between a folder of clones and a clone, such as host, team and name."""
+"""Allows nested layouts such as HOST/TEAM/NAME."""
 _BARE: Final = ".git"
 
 
 class RepositoryRef(Struct, frozen=True, kw_only=True):
-    """One repository at one revision, or why a name leads to none."""
+    """A repository and revision to audit, or the reason it could not be found."""
 
     name: str
-    """As the report calls it."""
     written: str
-    """The path to it as it was written or found, which tells namesakes apart."""
+    """The path as typed or discovered. Distinguishes repositories with the same name."""
     folder: Path | None
-    """Absolute and without links; None where there is nothing to read."""
+    """The resolved absolute path, or None if there is nothing to read."""
     revision: str = ""
-    """As it was written; empty for what the clone stands on."""
+    """The requested revision. Empty for HEAD."""
     problem: RepositoryProblem | None = None
 
 
 def places_of(words: Iterable[str], *, directory: Path, clones: Path | None = None) -> tuple[RepositoryRef, ...]:
-    """The repositories that words stand for, each at each revision once, in their order. It blocks.
+    """Expand arguments into distinct repositories, in input order.
 
-    A word is the folder of a repository, a folder that holds clones, a pattern, a list of repositories, or a folder
-    with `@REVISION`. Relative names in a list start at `clones`; without it, at the list's own folder.
+    An argument is a repository (optionally with `@REVISION`), a directory of clones, a glob or a list file. Names in a
+    list are relative to `clones`, or else to the list's directory. A returned directory may still be an invalid
+    repository.
 
-    Raises InputError for a list that cannot be read, a pattern that fits nothing, and more than the limits allow. That
-    a folder is returned does not say that it is a repository: the reader finds that out.
+    Raises InputError for an unreadable list, a glob without matches or an exceeded limit.
     """
-    found: dict[tuple[Path | str, str], RepositoryRef] = {}
-    for word in words:
-        for place in _of_word(word, directory, clones):
-            found.setdefault((place.folder or place.written, place.revision), place)
-            if len(found) > MOST_REPOSITORIES:
+    refs: dict[tuple[Path | str, str], RepositoryRef] = {}
+    for argument in words:
+        for ref in _of_word(argument, directory, clones):
+            refs.setdefault((ref.folder or ref.written, ref.revision), ref)
+            if len(refs) > MOST_REPOSITORIES:
                 raise InputError(
                     f"there are more than {MOST_REPOSITORIES} repositories, which is the limit",
                     hint="look at fewer of them at a time",
                 )
-    return _told_apart(tuple(found.values()))
+    return _told_apart(tuple(refs.values()))
 
 
 def _of_word(word: str, directory: Path, clones: Path | None) -> Iterator[RepositoryRef]:
@@ -160,20 +152,20 @@ def _absolute(word: str, directory: Path) -> Path:
 
 
 def _named(name: str, start: Path, revision: str, *, origin: str) -> RepositoryRef:
-    """A repository that was named by itself. Links lead where the operator has them lead."""
+    """Resolve an explicitly named repository. Symlinks are followed, because the operator chose the path."""
     path = _absolute(name, start)
     if not _is_folder(path) and path.name and _is_folder(path.with_name(f"{path.name}{_BARE}")):
         path = path.with_name(f"{path.name}{_BARE}")
-    written = os.path.normpath(name)
-    place = RepositoryRef(name=written, written=str(path), folder=None, revision=revision)
-    where = f" ({origin})" if origin else ""
+    normalized = os.path.normpath(name)
+    ref = RepositoryRef(name=normalized, written=str(path), folder=None, revision=revision)
+    location = f" ({origin})" if origin else ""
     if not _is_folder(path):
         hint = "clone it, or correct its name"
-        return _refused(place, ProblemCode.REPOSITORY_MISSING, f"there is no folder {path}{where}", hint)
+        return _refused(ref, ProblemCode.REPOSITORY_MISSING, f"there is no folder {path}{location}", hint)
     if not is_clone(path):
         hint = "clone it there, or correct its name"
-        return _refused(place, ProblemCode.REPOSITORY_MISSING, f"{path} is no git repository{where}", hint)
-    return replace(place, folder=_real(path))
+        return _refused(ref, ProblemCode.REPOSITORY_MISSING, f"{path} is no git repository{location}", hint)
+    return replace(ref, folder=_real(path))
 
 
 def _of_folder(path: Path, word: str) -> Iterator[RepositoryRef]:
@@ -181,65 +173,61 @@ def _of_folder(path: Path, word: str) -> Iterator[RepositoryRef]:
         name = os.path.normpath(word)
         yield RepositoryRef(name=path.resolve().name if name == os.curdir else name, written=word, folder=_real(path))
         return
-    found = False
-    for place in _below(path, word):
-        found = True
-        yield place
-    if not found:
-        place = RepositoryRef(name=os.path.normpath(word), written=word, folder=None)
+    has_results = False
+    for ref in _below(path, word):
+        has_results = True
+        yield ref
+    if not has_results:
+        ref = RepositoryRef(name=os.path.normpath(word), written=word, folder=None)
         hint = "name a folder that has clones, or a list of repositories"
-        yield _refused(place, ProblemCode.REPOSITORY_MISSING, f"there is no git repository in {path} or below it", hint)
+        yield _refused(ref, ProblemCode.REPOSITORY_MISSING, f"there is no git repository in {path} or below it", hint)
 
 
 def _below(top: Path, word: str) -> Iterator[RepositoryRef]:
-    """The clones below a folder, by path."""
-    waiting: list[tuple[Path, int]] = [(top, 0)]
+    stack: list[tuple[Path, int]] = [(top, 0)]
     seen = 0
-    while waiting:
-        folder, depth = waiting.pop()
+    while stack:
+        directory, depth = stack.pop()
         seen += 1
-        name = folder.relative_to(top).as_posix()
-        here = RepositoryRef(name=name, written=os.path.join(word, name), folder=None)  # noqa: PTH118
+        name = directory.relative_to(top).as_posix()
+        ref = RepositoryRef(name=name, written=os.path.join(word, name), folder=None)  # noqa: PTH118
         if seen > _MOST_FOLDERS:
             raise InputError(f"{top} has more than {_MOST_FOLDERS} folders", hint="name the folders that have clones")
         try:
-            with os.scandir(folder) as entries:
-                found = sorted(entries, key=lambda entry: entry.name)
+            with os.scandir(directory) as entries:
+                children = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
-            message = f"{folder} cannot be looked into: {error.strerror or error}"
-            yield _refused(here, ProblemCode.REPOSITORY_UNREADABLE, message, "check what you may read there")
+            message = f"{directory} cannot be looked into: {error.strerror or error}"
+            yield _refused(ref, ProblemCode.REPOSITORY_UNREADABLE, message, "check what you may read there")
             continue
-        below = []
-        for entry in found:
-            path = folder / entry.name
-            within = path.relative_to(top).as_posix()
-            inner = replace(here, name=within, written=os.path.join(word, within))  # noqa: PTH118
+        subdirectories = []
+        for entry in children:
+            path = directory / entry.name
+            relative = path.relative_to(top).as_posix()
+            child_ref = replace(ref, name=relative, written=os.path.join(word, relative))  # noqa: PTH118
             if entry.is_symlink():
                 if _leads_to_folder(entry):
-                    yield _link(inner, path)
+                    yield _link(child_ref, path)
             elif entry.is_dir(follow_symlinks=False):
                 if is_clone(path):
-                    yield replace(inner, folder=_real(path))
+                    yield replace(child_ref, folder=_real(path))
                 elif depth < _DEPTH:
-                    below.append((path, depth + 1))
-        waiting += reversed(below)
+                    subdirectories.append((path, depth + 1))
+        stack += reversed(subdirectories)
 
 
 def _hit(hit: str, pattern: str, directory: Path) -> Iterator[RepositoryRef]:
-    """What a pattern has found: a link is no better there than in a folder of clones, wherever on the way it stands.
-
-    Up to the first part that fits several names it is the operator's own way.
-    """
+    """Expand a glob match. Symlinks are followed only before the first wildcard, where the operator chose the path."""
     path = _absolute(hit, directory)
     if not _is_folder(path):
         return
-    first = next(at for at, part in enumerate(Path(pattern).parts) if glob.has_magic(part))
+    first = next(index for index, part in enumerate(Path(pattern).parts) if glob.has_magic(part))
     parts = Path(hit).parts
     for end in range(first + 1, len(parts) + 1):
-        on_the_way = str(Path(*parts[:end]))
-        if os.path.islink(directory / on_the_way):  # noqa: PTH114 - the method raises
-            place = RepositoryRef(name=os.path.normpath(on_the_way), written=on_the_way, folder=None)
-            yield _link(place, directory / on_the_way)
+        prefix = str(Path(*parts[:end]))
+        if os.path.islink(directory / prefix):  # noqa: PTH114 - the method raises
+            ref = RepositoryRef(name=os.path.normpath(prefix), written=prefix, folder=None)
+            yield _link(ref, directory / prefix)
             return
     yield from _of_folder(path, hit)
 
@@ -254,7 +242,7 @@ def _leads_to_folder(link: os.DirEntry[str]) -> bool:
     try:
         return link.is_dir()
     except OSError:
-        return False  # a circle, or nothing that may be looked at
+        return False  # A symlink loop or an inaccessible target.
 
 
 def _refused(
@@ -272,12 +260,12 @@ def _real(path: Path) -> Path:
 
 
 def _told_apart(places: tuple[RepositoryRef, ...]) -> tuple[RepositoryRef, ...]:
-    """The places with names that no two repositories share: namesakes are called by their paths."""
-    for called in (_as_written, _by_folder):
-        folders: defaultdict[str, set[str]] = defaultdict(set)
+    """Use paths as names for different repositories that share a name."""
+    for get_name in (_as_written, _by_folder):
+        directories: defaultdict[str, set[str]] = defaultdict(set)
         for ref in places:
-            folders[ref.name].add(_by_folder(ref))
-        places = tuple(replace(ref, name=called(ref)) if len(folders[ref.name]) > 1 else ref for ref in places)
+            directories[ref.name].add(_by_folder(ref))
+        places = tuple(replace(ref, name=get_name(ref)) if len(directories[ref.name]) > 1 else ref for ref in places)
     return places
 
 

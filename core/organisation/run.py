@@ -1,4 +1,4 @@
-"""From places to one result: reads every repository, audits each release once for all of them, and puts it together."""
+"""Read many repositories, prepare their lock files for one audit and assemble the result."""
 
 from __future__ import annotations
 
@@ -32,14 +32,11 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.lock_files import MAX_HASHES, Loaded
 
 _AT_ONCE: Final = 4
-"""Repositories that are read at the same time: git waits for the disk."""
+"""Reading is I/O-bound, so threads help."""
 
 
 def read_all(places: Sequence[RepositoryRef], reader: StateReader) -> tuple[CommittedState, ...]:
-    """Every repository, in the order of the places, as far as there is room for it. It blocks.
-
-    Raises ToolError without git.
-    """
+    """Read the repositories in order, within the hash limit. Raises ToolError if Git is missing."""
     with ThreadPoolExecutor(max_workers=_AT_ONCE, thread_name_prefix="repositories") as pool:
         return tuple(within_limits(pool.map(reader.read, places), reader.forget))
 
@@ -47,45 +44,44 @@ def read_all(places: Sequence[RepositoryRef], reader: StateReader) -> tuple[Comm
 def within_limits(
     states: Iterable[CommittedState], forget: Callable[[CommittedState], None] = lambda _: None
 ) -> Iterator[CommittedState]:
-    """The states, each without its files where those would be too many hashes together with what came before.
+    """Replace a repository's files with an error if they would exceed the run's hash limit.
 
-    Such a state says so in its problems. `forget` is called with it, so that its files do not stay in memory.
+    `forget` is called with each rejected state to free its memory.
     """
-    total = _Total()
+    budget = _Total()
     for state in states:
-        kept = total.bounded(state)
-        if kept is not state:
+        limited = budget.bounded(state)
+        if limited is not state:
             forget(state)
-        yield kept
+        yield limited
 
 
 def ready(states: Iterable[CommittedState], *, today: date, seen: SeenReleases | None) -> tuple[CommittedState, ...]:
-    """The states as they can be audited.
+    """Give each file a unique name and add the other files' entries to its review context.
 
-    Each file gets a name that no other file has, and is held against how the others lock the same providers. `today`
-    ends approvals; `seen` is what this user saw of releases before. It blocks.
+    `today` is used for approval expiry. `seen` holds releases from earlier runs.
     """
-    kept = _called_apart(tuple(states))
-    in_run = locked_in_run(file for state in kept for file in _lock_files(state))
+    renamed = _called_apart(tuple(states))
+    in_run = locked_in_run(file for state in renamed for file in _lock_files(state))
 
-    def held(file: CommittedFile) -> CommittedFile:
+    def add_context(file: CommittedFile) -> CommittedFile:
         lock_file = file.loaded.lock_file
-        known = NOWHERE if seen is None or lock_file is None else seen.of(lock_file)
-        standards = replace(file.loaded.standards.with_run(in_run), today=today, seen=known)
-        return replace(file, loaded=replace(file.loaded, standards=standards))
+        history = NOWHERE if seen is None or lock_file is None else seen.of(lock_file)
+        context = replace(file.loaded.standards.with_run(in_run), today=today, seen=history)
+        return replace(file, loaded=replace(file.loaded, standards=context))
 
-    return tuple(replace(state, files=tuple(map(held, state.files))) for state in kept)
+    return tuple(replace(state, files=tuple(map(add_context, state.files))) for state in renamed)
 
 
 def to_audit(states: Iterable[CommittedState]) -> tuple[Loaded, ...]:
-    """All lock files, in the order that `put_together` takes them in."""
+    """Return all lock files in the order that `assemble_result` expects."""
     return tuple(file.loaded for state in states for file in state.files)
 
 
 def put_together(
     states: Sequence[CommittedState], run: RunResult, *, policy_files: tuple[StandardFile, ...], standards_at: str
 ) -> OrganisationResult:
-    """The run's results, which are in the order of `to_audit`, with the repositories that hold the files."""
+    """Group the results by repository. They must be in the order of `list_loaded_files`."""
     results = iter(run.files)
     labels = _Names()
     return OrganisationResult(
@@ -107,20 +103,20 @@ def put_together(
 
 
 class _Total:
-    """Counts what has to be judged, each entry's hash once in however many lock files it stands."""
+    """Counts distinct hashes across all lock files."""
 
     def __init__(self) -> None:
         self._seen: set[object] = set()
         self._files: set[int] = set()
 
     def bounded(self, state: CommittedState) -> CommittedState:
-        """The state, without its files where those would be too much together with what came before."""
-        more: set[object] = set()
+        """Return the state unchanged if its hashes fit, or with an error instead of its files."""
+        new_hashes: set[object] = set()
         for lock_file in _lock_files(state):
             for entry in lock_file.entries:
                 if id(entry) not in self._files:
-                    more.update((entry.address, entry.version, hash_) for hash_ in entry.hash_set or (None,))
-        if len(self._seen | more) > MAX_HASHES:
+                    new_hashes.update((entry.address, entry.version, hash_) for hash_ in entry.hash_set or (None,))
+        if len(self._seen | new_hashes) > MAX_HASHES:
             problem = RepositoryProblem(
                 code=ProblemCode.REPOSITORY_TOO_LARGE,
                 severity=Severity.ERROR,
@@ -129,7 +125,7 @@ class _Total:
                 hint="look at fewer repositories at a time, or at this one by itself",
             )
             return replace(state, files=(), problems=(*state.problems, problem))
-        self._seen |= more
+        self._seen |= new_hashes
         self._files |= {id(entry) for lock_file in _lock_files(state) for entry in lock_file.entries}
         return state
 
@@ -139,10 +135,9 @@ def _lock_files(state: CommittedState) -> Iterator[LockFile]:
 
 
 def _called_apart(states: tuple[CommittedState, ...]) -> tuple[CommittedState, ...]:
-    """The states with files that are called differently, whatever repositories and paths are called."""
     names = _Names()
 
-    def apart(file: CommittedFile) -> CommittedFile:
+    def rename(file: CommittedFile) -> CommittedFile:
         loaded = file.loaded
         name = names.called(loaded.path)
         if name == loaded.path:
@@ -150,17 +145,17 @@ def _called_apart(states: tuple[CommittedState, ...]) -> tuple[CommittedState, .
         lock_file = None if loaded.lock_file is None else replace(loaded.lock_file, path=name)
         return replace(file, loaded=replace(loaded, path=name, lock_file=lock_file))
 
-    return tuple(replace(state, files=tuple(map(apart, state.files))) for state in states)
+    return tuple(replace(state, files=tuple(map(rename, state.files))) for state in states)
 
 
 class _Names:
-    """Gives every name once: whoever makes a repository chooses what it and its files are called."""
+    """Allocates unique names. Repository and file names are untrusted and may collide."""
 
     def __init__(self) -> None:
         self._taken: set[str] = set()
 
     def called(self, wanted: str) -> str:
-        """The name, or the same with a number behind it."""
+        """Return the name, with a numeric suffix if it is taken."""
         name, number = wanted, 1
         while name in self._taken:
             number += 1

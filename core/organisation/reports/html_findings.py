@@ -1,4 +1,4 @@
-"""The parts of the page about what speaks against what is locked, and which repositories have it."""
+"""The findings and repositories tables of the HTML report."""
 
 from __future__ import annotations
 
@@ -62,7 +62,6 @@ _FINDING_CHOICES: Final = {
 
 
 def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
-    """What speaks against what is locked, and what was not checked."""
     columns = (
         HtmlColumn("Weight"),
         HtmlColumn("What"),
@@ -71,14 +70,14 @@ def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRo
         HtmlColumn("In words"),
         HtmlColumn("Repositories", number=True),
     )
-    about = (
+    caption = (
         "Everything that speaks against what is locked, or leaves it open: once each, with all the places that have it."
     )
     rows = (_finding(finding, anchors) for finding in tables.findings)
     return table(
         "findings",
         "Findings",
-        about,
+        caption,
         columns,
         rows,
         room,
@@ -90,14 +89,14 @@ def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRo
 def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
     finding = shared.finding
     severity = finding.severity
-    weight = badge(SEVERITY_SIGNS[severity], severity.value, _SEVERITY_TONES[severity])
+    severity_badge = badge(SEVERITY_SIGNS[severity], severity.value, _SEVERITY_TONES[severity])
     if shared.subject and finding.reasons:
         message = element("p", foreign_code(shared.subject), foreign(f": {finding.reasons[0].text}"))
     else:
         message = element("p", foreign(shared.message))
     return Row(
         cells=(
-            Cell(content=weight, sort=str(list(Severity).index(severity))),
+            Cell(content=severity_badge, sort=str(list(Severity).index(severity))),
             Cell(content=words(finding.name), head=True),
             Cell(content=NOTHING if shared.address is None else address_of(shared.address)),
             Cell(content=NOTHING if shared.version is None else foreign_code(str(shared.version))),
@@ -109,7 +108,6 @@ def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
 
 
 def repositories_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
-    """Every repository at its revision."""
     columns = (
         HtmlColumn("Repository"),
         HtmlColumn("Answer"),
@@ -127,13 +125,13 @@ def repositories_section(tables: OrganisationTables, anchors: Anchors, room: Tab
             )
         ),
     )
-    about = (
+    caption = (
         "Every repository at its revision: how many hashes are disowned, unexplained, unchecked or approved, how many"
         " entries are unsigned or drift, and what else is an error."
     )
-    choices = {each.name.lower(): each.label for each in RepositoryAnswer if each in tables.counts}
+    choices = {status.name.lower(): status.label for status in RepositoryAnswer if status in tables.counts}
     rows = (_repository(repository, anchors) for repository in tables.repositories)
-    return table("repositories", "Repositories", about, columns, rows, room, choices=choices, empty="There is none.")
+    return table("repositories", "Repositories", caption, columns, rows, room, choices=choices, empty="There is none.")
 
 
 def _repository(row: RepositoryRow, anchors: Anchors) -> Row:
@@ -145,12 +143,12 @@ def _repository(row: RepositoryRow, anchors: Anchors) -> Row:
         for line in (problem.message, *((f"→ {problem.hint}",) if problem.hint else ()))
     ]
     notes = element("ul", *(element("li", foreign(problem)) for problem in problems)) if problems else NOTHING
-    answer = badge(row.answer.sign, row.answer.label, _ANSWER_TONES[row.answer])
+    status = badge(row.answer.sign, row.answer.label, _ANSWER_TONES[row.answer])
     commit = element("p", foreign_code(repository.commit[:_DIGITS]), class_="commit") if repository.commit else NOTHING
     return Row(
         cells=(
             Cell(content=together(foreign_path(repository.label), commit), head=True, sort=repository.label),
-            Cell(content=together(answer, notes, folded("Held against", row.standards)), sort=str(order)),
+            Cell(content=together(status, notes, folded("Held against", row.standards)), sort=str(order)),
             number(row.files),
             number(row.disowned),
             number(row.unexplained),

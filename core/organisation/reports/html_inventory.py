@@ -1,4 +1,4 @@
-"""The parts of the page about what the repositories rely on: providers, signing keys, and where they drift."""
+"""The providers, signing keys and drift tables of the HTML report."""
 
 from __future__ import annotations
 
@@ -53,7 +53,6 @@ _PROVIDER_CHOICES: Final = {
 
 
 def providers_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
-    """Every provider, and who uses it."""
     columns = (
         HtmlColumn("Provider"),
         HtmlColumn("Versions", number=True),
@@ -62,16 +61,23 @@ def providers_section(tables: OrganisationTables, anchors: Anchors, room: TableR
         HtmlColumn("Lock files", number=True),
         HtmlColumn("Which version where"),
     )
-    about = "Every provider that is locked, who signs it, and which repositories use it."
+    caption = "Every provider that is locked, who signs it, and which repositories use it."
     names = {key.key.fingerprint: key.key.key_id for key in tables.result.reliance.keys}
     rows = (_provider(provider, anchors, names) for provider in tables.result.reliance.providers)
     return table(
-        "providers", "Providers", about, columns, rows, room, choices=_PROVIDER_CHOICES, empty="No provider is locked."
+        "providers",
+        "Providers",
+        caption,
+        columns,
+        rows,
+        room,
+        choices=_PROVIDER_CHOICES,
+        empty="No provider is locked.",
     )
 
 
 def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Row:
-    sign, tone = _SIGNING[use.signing]
+    glyph, tone = _SIGNING[use.signing]
     tags = {
         "lone": use.lone,
         "versions": len(use.releases) > 1,
@@ -82,7 +88,7 @@ def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Ro
         cells=(
             Cell(content=address_of(use.address), head=True),
             number(len(use.releases)),
-            Cell(content=badge(sign, use.signing.label, tone)),
+            Cell(content=badge(glyph, use.signing.label, tone)),
             number(len(use.repositories)),
             number(use.files),
             Cell(
@@ -91,20 +97,23 @@ def _provider(use: ProviderUse, anchors: Anchors, key_ids: dict[str, str]) -> Ro
                 )
             ),
         ),
-        tags=tuple(tag for tag, so in tags.items() if so),
+        tags=tuple(tag for tag, applies in tags.items() if applies),
     )
 
 
 def _release(release: ReleaseUse, anchors: Anchors, key_ids: dict[str, str]) -> Html:
     signers = ", ".join(key_ids[signer] for signer in release.signers if signer in key_ids)
-    by = f" signed by {signers}" if signers else f" {release.signing.label}"
+    signing = f" signed by {signers}" if signers else f" {release.signing.label}"
     return element(
-        "li", foreign_code(str(release.version)), words(by), words(" "), names_cell(release.labels, anchors).content
+        "li",
+        foreign_code(str(release.version)),
+        words(signing),
+        words(" "),
+        names_cell(release.labels, anchors).content,
     )
 
 
 def keys_section(result: OrganisationResult, room: TableRoom) -> Html:
-    """The keys that stand behind what is locked."""
     columns = (
         HtmlColumn("Key ID"),
         HtmlColumn("Says it is"),
@@ -115,20 +124,20 @@ def keys_section(result: OrganisationResult, room: TableRoom) -> Html:
             for head in ("Repositories", "Lock files", "Providers", "Versions", "Locked hashes")
         ),
     )
-    about = "The GPG keys whose signatures stand behind what is locked. Who a key says it is, is its maker's claim."
+    caption = "The GPG keys whose signatures stand behind what is locked. Who a key says it is, is its maker's claim."
     choices = {"untrusted": "Not named by a policy", "stale": "Expired or revoked"}
     rows = (_key(key) for key in result.reliance.keys)
     return table(
-        "keys", "Signing keys", about, columns, rows, room, choices=choices, empty="No key stands behind anything."
+        "keys", "Signing keys", caption, columns, rows, room, choices=choices, empty="No key stands behind anything."
     )
 
 
 def _key(reliance: KeyReliance) -> Row:
     key = reliance.key
-    good = key.state is KeyState.VALID
+    valid = key.state is KeyState.VALID
     providers = folded(amount(len(reliance.providers), "provider"), map(str, reliance.providers))
-    tags = {"untrusted": not reliance.trusted, "stale": not good}
-    names = [element("li", foreign(each)) for each in key.user_ids[:_USER_IDS]]
+    tags = {"untrusted": not reliance.trusted, "stale": not valid}
+    names = [element("li", foreign(user_id)) for user_id in key.user_ids[:_USER_IDS]]
     if len(key.user_ids) > _USER_IDS:
         names.append(element("li", words(f"and {len(key.user_ids) - _USER_IDS} more")))
     return Row(
@@ -142,7 +151,7 @@ def _key(reliance: KeyReliance) -> Row:
                 sort=key.key_id,
             ),
             Cell(content=element("ul", *names) if names else words("nobody")),
-            Cell(content=badge("✓" if good else "▲", key.state, "good" if good else "warn")),
+            Cell(content=badge("✓" if valid else "▲", key.state, "good" if valid else "warn")),
             Cell(content=foreign(trust_words(reliance))),
             number(len(reliance.repositories)),
             number(reliance.files),
@@ -150,12 +159,11 @@ def _key(reliance: KeyReliance) -> Row:
             number(reliance.releases),
             number(reliance.hashes),
         ),
-        tags=tuple(tag for tag, so in tags.items() if so),
+        tags=tuple(tag for tag, applies in tags.items() if applies),
     )
 
 
 def drift_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
-    """Providers that are locked in several ways."""
     columns = (
         HtmlColumn("Provider"),
         HtmlColumn("Version"),
@@ -164,28 +172,28 @@ def drift_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom)
         HtmlColumn("Lacks", number=True),
         HtmlColumn("Repositories", number=True),
     )
-    about = (
+    caption = (
         "Providers that are locked in more than one way, but for other h1 hashes, which are ordinary. It objects to"
         " nothing."
     )
     rows = (_way(row, anchors) for row in tables.drift)
     choices = {"odd": "What stands out"}
     return table(
-        "drift", "Drift", about, columns, rows, room, choices=choices, empty="Every provider is locked in one way."
+        "drift", "Drift", caption, columns, rows, room, choices=choices, empty="Every provider is locked in one way."
     )
 
 
 def _way(row: DriftRow, anchors: Anchors) -> Row:
-    form = row.form
-    odd = form.stands_out
+    variant = row.form
+    is_outlier = variant.stands_out
     return Row(
         cells=(
             Cell(content=address_of(row.drift.address), head=True),
-            Cell(content=foreign_code(str(form.version))),
-            Cell(content=badge("▲" if odd else "·", drift_words(form), "warn" if odd else "quiet")),
-            number(len(form.hashes)),
-            number(len(row.drift.lacking(form))),
+            Cell(content=foreign_code(str(variant.version))),
+            Cell(content=badge("▲" if is_outlier else "·", drift_words(variant), "warn" if is_outlier else "quiet")),
+            number(len(variant.hashes)),
+            number(len(row.drift.lacking(variant))),
             names_cell(row.labels, anchors),
         ),
-        tags=("odd",) if odd else (),
+        tags=("odd",) if is_outlier else (),
     )

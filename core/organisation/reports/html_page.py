@@ -1,7 +1,7 @@
-"""The report about many repositories as one HTML file: it loads nothing, and needs no network and no script to be read.
+"""The organisation report as a self-contained HTML page that also works without JavaScript.
 
-Whatever comes from repositories, registries and keys is text in it. Of scripts and styles a content security policy
-lets through only those that come with the program, by their digests; so nothing that got in by a mistake would run.
+All external text is escaped. As a second defence, a Content-Security-Policy allows only the bundled script and
+stylesheet.
 """
 
 from __future__ import annotations
@@ -60,16 +60,16 @@ _TITLE: Final = "Lockwarden: what the organisation locks"
 def html_organisation(
     tables: OrganisationTables, *, style: str, script: str, version: str = "", made: datetime | None = None
 ) -> str:
-    """The whole page. `style` and `script` are those that come with the program; `made` is when the run was."""
+    """Render the page. `style` and `script` are embedded verbatim and must be trusted."""
     result = tables.result
     anchors = Anchors(row.repository.label for row in tables.repositories)
-    room = TableRoom(MAX_SIZE)
+    budget = TableRoom(MAX_SIZE)
     sections = (
-        findings_section(tables, anchors, room),
-        repositories_section(tables, anchors, room),
-        providers_section(tables, anchors, room),
-        keys_section(result, room),
-        drift_section(tables, anchors, room),
+        findings_section(tables, anchors, budget),
+        repositories_section(tables, anchors, budget),
+        providers_section(tables, anchors, budget),
+        keys_section(result, budget),
+        drift_section(tables, anchors, budget),
         _about(result, version),
     )
     policy = (
@@ -100,35 +100,37 @@ def html_organisation(
 def _header(tables: OrganisationTables, made: datetime | None) -> Html:
     result = tables.result
     code = result.exit_code
-    when = time_json(made)
-    stamp = NOTHING if when is None else together(words(" · "), element("time", words(when), datetime=when))
+    timestamp = time_json(made)
+    stamp = (
+        NOTHING if timestamp is None else together(words(" · "), element("time", words(timestamp), datetime=timestamp))
+    )
     title = element(
         "h1",
         element("span", words(_SIGNS[code]), class_=f"sign {_TONES[code]}", aria_hidden="true"),
         words(" "),
         words(answer_in_words(result)),
     )
-    about = element("p", words(counts_in_words(tables)), stamp, class_="counts")
+    summary = element("p", words(counts_in_words(tables)), stamp, class_="counts")
     links = element("nav", element("ul", *_tiles(tables)), aria_label="Sections")
-    return element("header", element("p", words("Lockwarden · organisation"), class_="kicker"), title, about, links)
+    return element("header", element("p", words("Lockwarden · organisation"), class_="kicker"), title, summary, links)
 
 
 def _tiles(tables: OrganisationTables) -> Iterator[Html]:
     result = tables.result
     classes = Counter(finding.kind for finding in tables.findings)
-    unread = sum(tables.counts.get(each, 0) for each in (RepositoryAnswer.UNREADABLE, RepositoryAnswer.PARTLY))
+    unreadable = sum(tables.counts.get(status, 0) for status in (RepositoryAnswer.UNREADABLE, RepositoryAnswer.PARTLY))
     with_findings = tables.counts.get(RepositoryAnswer.FINDINGS, 0)
-    stands_out = len({row.drift.address for row in tables.drift})
+    drifting = len({row.drift.address for row in tables.drift})
     yield _tile("findings", classes["disowned"], "disowned", tone="bad")
     yield _tile("findings", classes["unexplained"], "unexplained", tone="bad")
     yield _tile("findings", classes["error"], "other errors", tone="bad")
     yield _tile("repositories", with_findings, "repositories with findings", tone="bad")
-    yield _tile("repositories", unread, "could not be read", tone="bad")
+    yield _tile("repositories", unreadable, "could not be read", tone="bad")
     yield _tile("repositories", tables.counts.get(RepositoryAnswer.INCOMPLETE, 0), "not fully checked", tone="open")
     yield _tile("providers", len(tables.unsigned), "unsigned providers", tone="warn")
     yield _tile("providers", len(result.reliance.lone), "used by one repository", tone="")
     yield _tile("keys", len(result.reliance.keys), "signing keys", tone="")
-    yield _tile("drift", stands_out, "drifting providers", tone="warn")
+    yield _tile("drift", drifting, "drifting providers", tone="warn")
 
 
 def _tile(target: str, count: int, text: str, *, tone: str) -> Html:
@@ -138,13 +140,13 @@ def _tile(target: str, count: int, text: str, *, tone: str) -> Html:
 
 
 def _about(result: OrganisationResult, version: str) -> Html:
-    used = result.run.configuration
+    configuration = result.run.configuration
     lines = [f"Held against: {standards_words(result)}"]
     lines += [f"Asked: {source.id} ({source.kind.label}, {source.location})" for source in result.run.sources]
-    if used is not None:
-        files = [file_words(file) for file in used.files] or ["no CLI configuration file"]
+    if configuration is not None:
+        files = [file_words(file) for file in configuration.files] or ["no CLI configuration file"]
         lines += [f"Configuration: {file}" for file in files]
-        lines += [replaced_words(used)] if used.replaced_hosts else []
+        lines += [replaced_words(configuration)] if configuration.replaced_hosts else []
     lines.append(f"Made by Lockwarden {version}".rstrip())
     return element("section", element("h2", words("About this report"), id="about"), _list(lines), class_="about")
 

@@ -1,4 +1,4 @@
-"""The tables of the page: plain ones, which a script makes sort and filter."""
+"""HTML table building blocks. The page's script adds sorting and filtering."""
 
 from __future__ import annotations
 
@@ -13,32 +13,30 @@ from lockwarden.core.reports.html_text import NOTHING, Html, element, foreign_co
 from lockwarden.core.values.addresses import ProviderAddress
 
 MOST_NAMES: Final = 2_000
-"""Repositories that one cell names; the JSON report names all."""
 _MOST_PATHS: Final = 20
 _SHORT: Final = 28
-"""Characters of a badge that stays on one line."""
 _FEW: Final = 1
 
 
 class HtmlColumn(Struct, frozen=True):
-    """A column: its head, and whether it is sorted by numbers."""
+    """A column heading. `number` selects numeric sorting."""
 
     head: str
     number: bool = False
 
 
 class Cell(Struct, frozen=True, kw_only=True):
-    """A cell; `sort` is what it is sorted by, where that is not its text."""
+    """A table cell. `sort` overrides its text as the sort key."""
 
     content: Html
     sort: str | None = None
     number: bool = False
     head: bool = False
-    """Whether it names the row."""
+    """Whether this is the row's header cell."""
 
 
 class Row(Struct, frozen=True, kw_only=True):
-    """A row; `tags` are the choices that it belongs to."""
+    """A table row. `tags` lists the filters that it matches."""
 
     cells: tuple[Cell, ...]
     tags: tuple[str, ...] = ()
@@ -46,26 +44,26 @@ class Row(Struct, frozen=True, kw_only=True):
 
 
 class TableRoom:
-    """How many bytes tables may still take together."""
+    """The bytes remaining for all tables on the page."""
 
     def __init__(self, left: int) -> None:
         self.left = left
 
     def take(self, part: Html) -> bool:
-        """Whether there is room for one more part."""
+        """Count `part` against the budget and return whether it fits."""
         self.left -= len(part.encode("utf-8", "replace"))
         return self.left >= 0
 
 
 def address_of(address: ProviderAddress) -> Html:
-    """A provider's address, which breaks between its parts."""
+    """Render a provider address that can wrap after each slash."""
     host, namespace = f"{address.hostname.display}/", f"{address.namespace}/"
     parts = (element("span", words(host), class_="host"), element("wbr"), words(namespace), element("wbr"))
     return element("code", element("bdi", *parts, words(address.type)), class_="address")
 
 
 def number(value: int) -> Cell:
-    """A number; nought is quiet."""
+    """Build a numeric cell. Zero is dimmed."""
     return Cell(
         content=words(f"{value:,}") if value else element("span", words("0"), class_="nil"),
         sort=str(value),
@@ -84,32 +82,32 @@ def table(
     choices: Mapping[str, str] | None = None,
     empty: str,
 ) -> Html:
-    """A section with one table. What has no room is left out, and counted."""
+    """Render a section with one table. Rows that exceed the budget are omitted and counted."""
     heading = element("h2", words(title), id=name)
-    body, left_out = [], 0
+    body, omitted = [], 0
     for row in rows:
-        made = _row(row)
-        if left_out or not room.take(made):
-            left_out += 1
+        rendered = _row(row)
+        if omitted or not room.take(rendered):
+            omitted += 1
         else:
-            body.append(made)
-    if not body and not left_out:
+            body.append(rendered)
+    if not body and not omitted:
         return element("section", heading, element("p", words(empty), class_="empty"))
     head = element("tr", *(_head(column) for column in columns))
-    told = NOTHING
-    if left_out:
-        told = element("p", words(f"{amount(left_out, 'more row')} left out for want of room; see the JSON report."))
-    listed = None if not choices else "|".join(f"{tag}={text}" for tag, text in choices.items())
-    made_table = element(
+    notice = NOTHING
+    if omitted:
+        notice = element("p", words(f"{amount(omitted, 'more row')} left out for want of room; see the JSON report."))
+    filters = None if not choices else "|".join(f"{tag}={text}" for tag, text in choices.items())
+    table_element = element(
         "table",
         element("caption", words(about)),
         element("thead", head),
         element("tbody", *body),
-        data_choices=listed,
+        data_choices=filters,
         data_name=title.lower(),
     )
-    region = element("div", made_table, class_="scroll", role="region", aria_labelledby=name, tabindex="0")
-    return element("section", heading, region, told)
+    region = element("div", table_element, class_="scroll", role="region", aria_labelledby=name, tabindex="0")
+    return element("section", heading, region, notice)
 
 
 def _head(column: HtmlColumn) -> Html:
@@ -137,7 +135,6 @@ def _number(is_number: bool) -> str | None:
 
 
 def badge(sign: str, text: str, tone: str) -> Html:
-    """A sign and words that belong together, in a tone."""
     size = " short" if len(text) <= _SHORT else ""
     return element(
         "span", element("span", words(sign), aria_hidden="true"), words(f" {text}"), class_=f"badge {tone}{size}"
@@ -145,40 +142,39 @@ def badge(sign: str, text: str, tone: str) -> Html:
 
 
 class Anchors:
-    """Where the page has the row of each repository."""
+    """HTML IDs and links for the repository rows."""
 
     def __init__(self, labels: Iterable[str]) -> None:
         self._ids = {label: f"r{number}" for number, label in enumerate(labels, start=1)}
 
     def id(self, label: str) -> str:
-        """The id of its row."""
         return self._ids[label]
 
     def link(self, label: str) -> Html:
-        """A link to its row."""
         return element("a", foreign_path(label), href=f"#{self._ids[label]}")
 
 
 def names_cell(labels: Sequence[str], anchors: Anchors) -> Cell:
-    """Repositories: one by its name, several by their number, with their names to be opened."""
+    """Link to one repository, or show a collapsed list of several."""
     return _several(len(labels), [anchors.link(label) for label in labels[:MOST_NAMES]])
 
 
 def where_cell(where: Sequence[Where], anchors: Anchors) -> Cell:
-    """The same with the lock files."""
+    """List repositories with their affected lock files."""
     by_label: dict[str, list[Where]] = {}
-    for each in where:
-        by_label.setdefault(each.label, []).append(each)
+    for location in where:
+        by_label.setdefault(location.label, []).append(location)
     return _several(len(by_label), [_places(label, by_label[label], anchors) for label in list(by_label)[:MOST_NAMES]])
 
 
 def _places(label: str, places: Sequence[Where], anchors: Anchors) -> Html:
-    told = [
-        foreign_code(each.path if each.line is None else f"{each.path}:{each.line}") for each in places[:_MOST_PATHS]
+    paths = [
+        foreign_code(location.path if location.line is None else f"{location.path}:{location.line}")
+        for location in places[:_MOST_PATHS]
     ]
     if len(places) > _MOST_PATHS:
-        told.append(words(f"and {len(places) - _MOST_PATHS} more"))
-    return together(anchors.link(label), *(together(words(" "), html) for html in told))
+        paths.append(words(f"and {len(places) - _MOST_PATHS} more"))
+    return together(anchors.link(label), *(together(words(" "), html) for html in paths))
 
 
 def _several(count: int, names: Sequence[Html]) -> Cell:
@@ -192,6 +188,6 @@ def _several(count: int, names: Sequence[Html]) -> Cell:
 
 
 def folded(summary: str, lines: Iterable[str]) -> Html:
-    """Lines that can be opened; nothing where there are none."""
+    """Render a collapsed list, or nothing if it is empty."""
     items = [element("li", words(line)) for line in lines]
     return element("details", element("summary", words(summary)), element("ul", *items)) if items else NOTHING

@@ -1,4 +1,4 @@
-"""What many repositories rely on together: which providers and versions, by whom signed, and held by whom."""
+"""An inventory of the providers, versions and signing keys used across repositories."""
 
 from __future__ import annotations
 
@@ -22,33 +22,33 @@ from lockwarden.core.values.versions import Version
 
 
 class HeldFile(Struct, frozen=True, kw_only=True):
-    """The review of one lock file with the repository that holds it."""
+    """A lock file review and its repository."""
 
     repository: str
     label: str
-    """Of the repository at its revision; unique."""
+    """Unique label with the repository name and revision."""
     review: Review
 
 
 class ReleaseUse(Struct, frozen=True, kw_only=True):
-    """One version of a provider, and who locks it."""
+    """A provider version and the repositories that lock it."""
 
     version: Version
     signing: Signing
     signers: tuple[str, ...]
-    """Primary fingerprints of the keys whose signature counts, in their order."""
+    """Sorted primary fingerprints of the accepted signers."""
     labels: tuple[str, ...]
-    """The repositories at their revisions, each once, in their order."""
+    """Distinct repository labels, in input order."""
     files: int
 
 
 class ProviderUse(Struct, frozen=True, kw_only=True):
-    """One provider, with every version that is locked, the newest first."""
+    """A provider and its locked versions, newest first."""
 
     address: ProviderAddress
     releases: tuple[ReleaseUse, ...]
     repositories: tuple[str, ...]
-    """By name: a repository at two revisions is one."""
+    """Distinct repository names, regardless of revision."""
     files: int
 
     @property
@@ -58,34 +58,30 @@ class ProviderUse(Struct, frozen=True, kw_only=True):
 
     @property
     def signing(self) -> Signing:
-        """The worst of its versions: unsigned before what is not known."""
-        found = {release.signing for release in self.releases}
-        return next(each for each in (Signing.UNSIGNED, Signing.UNKNOWN, Signing.SIGNED) if each in found)
+        """The worst status of any version: unsigned, then unknown, then signed."""
+        states = {release.signing for release in self.releases}
+        return next(state for state in (Signing.UNSIGNED, Signing.UNKNOWN, Signing.SIGNED) if state in states)
 
 
 class KeyReliance(Struct, frozen=True, kw_only=True):
-    """One signing key that stands behind something that is locked."""
+    """A key that signed at least one locked release."""
 
     key: KeySeen
     trusted: Trust
-    """The rule of a policy that names the key for a provider; False when the policies name others; None when none
-    speaks of it."""
+    """The policy rule that pins the key, False if policies pin only other keys, or None if no rule applies."""
     providers: tuple[ProviderAddress, ...]
     releases: int
     hashes: int
-    """Locked ones that its signatures cover, each once."""
+    """The number of distinct locked hashes that the key signed."""
     repositories: tuple[str, ...]
-    """By name."""
     files: int
 
 
 class Reliance(Struct, frozen=True, kw_only=True):
-    """What the repositories rely on."""
-
     providers: tuple[ProviderUse, ...]
-    """By address."""
+    """Sorted by address."""
     keys: tuple[KeyReliance, ...]
-    """Those that most repositories rely on first."""
+    """Most widely used first."""
 
     @property
     def lone(self) -> tuple[ProviderUse, ...]:
@@ -94,31 +90,31 @@ class Reliance(Struct, frozen=True, kw_only=True):
 
 
 def reliance_of(held: Iterable[HeldFile]) -> Reliance:
-    """What some lock files rely on. Entries that wait for their audit rely on nothing that is known."""
-    collected = _Collected()
+    """Build the inventory, skipping entries that have not been audited."""
+    builder = _Collected()
     for file in held:
-        collected.add(file)
-    return Reliance(providers=collected.providers(), keys=collected.keys())
+        builder.add(file)
+    return Reliance(providers=builder.providers(), keys=builder.keys())
 
 
 class _Release:
-    """What is known of one release that is locked somewhere."""
+    """Accumulated usage of one release."""
 
     def __init__(self, audit: Audit) -> None:
         self.audit = audit
         self.signing = signing_of(audit)
-        found = {} if audit.origin is None else signers_by_document(audit.origin)
-        self.signers = frozenset[str]().union(*found.values())
+        by_document = {} if audit.origin is None else signers_by_document(audit.origin)
+        self.signers = frozenset[str]().union(*by_document.values())
         self.labels: dict[str, None] = {}
         self.repositories: dict[str, None] = {}
         self.files: set[int] = set()
         self.locked: set[Hash] = set()
         self.policies: dict[int, Policy] = {}
-        """By identity: their reviews keep them."""
+        """Keyed by `id()`, which is stable because the reviews keep the policies alive."""
 
 
 class _Collected:
-    """Files that were looked at, by what they lock."""
+    """Groups lock files by the releases that they lock."""
 
     def __init__(self) -> None:
         self._releases: dict[tuple[ProviderAddress, Version], _Release] = {}
@@ -144,22 +140,22 @@ class _Collected:
         release.policies[id(policy)] = policy
 
     def providers(self) -> tuple[ProviderUse, ...]:
-        found: defaultdict[ProviderAddress, list[tuple[Version, _Release]]] = defaultdict(list)
+        by_address: defaultdict[ProviderAddress, list[tuple[Version, _Release]]] = defaultdict(list)
         for (address, version), release in self._releases.items():
-            found[address].append((version, release))
+            by_address[address].append((version, release))
         return tuple(
-            _use(address, sorted(found[address], key=lambda each: each[0], reverse=True))
-            for address in sorted(found, key=lambda each: each.sort_key)
+            _use(address, sorted(by_address[address], key=lambda each: each[0], reverse=True))
+            for address in sorted(by_address, key=lambda each: each.sort_key)
         )
 
     def keys(self) -> tuple[KeyReliance, ...]:
         seen = {use.key.fingerprint: use.key for use in key_uses(each.audit for each in self._releases.values())}
-        behind: defaultdict[str, list[tuple[ProviderAddress, _Release]]] = defaultdict(list)
+        by_signer: defaultdict[str, list[tuple[ProviderAddress, _Release]]] = defaultdict(list)
         for (address, _), release in self._releases.items():
             for fingerprint in release.signers & seen.keys():
-                behind[fingerprint].append((address, release))
-        found = [_reliance(seen[fingerprint], releases) for fingerprint, releases in behind.items()]
-        return tuple(sorted(found, key=lambda each: (-len(each.repositories), -each.files, each.key.fingerprint)))
+                by_signer[fingerprint].append((address, release))
+        usages = [_reliance(seen[fingerprint], releases) for fingerprint, releases in by_signer.items()]
+        return tuple(sorted(usages, key=lambda each: (-len(each.repositories), -each.files, each.key.fingerprint)))
 
 
 def _use(address: ProviderAddress, releases: list[tuple[Version, _Release]]) -> ProviderUse:
@@ -181,7 +177,7 @@ def _use(address: ProviderAddress, releases: list[tuple[Version, _Release]]) -> 
 
 
 def _reliance(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) -> KeyReliance:
-    said = [
+    trust_results = [
         key_trust(policy, address, key.fingerprint)
         for address, release in releases
         for policy in release.policies.values()
@@ -190,12 +186,12 @@ def _reliance(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) ->
         (address, hash_)
         for address, release in releases
         for hash_ in release.locked
-        if (known := release.audit.dispositions.get(hash_)) is not None
-        and key.fingerprint in known.signed_by_fingerprints
+        if (disposition := release.audit.dispositions.get(hash_)) is not None
+        and key.fingerprint in disposition.signed_by_fingerprints
     }
     return KeyReliance(
         key=key,
-        trusted=next((each for each in said if each), False if False in said else None),
+        trusted=next((trust for trust in trust_results if trust), False if False in trust_results else None),
         providers=tuple(sorted({address for address, _ in releases}, key=lambda address: address.sort_key)),
         releases=len(releases),
         hashes=len(covered),

@@ -1,4 +1,4 @@
-"""What many repositories rely on, as JSON: providers, versions, keys, and where they drift."""
+"""JSON structures for the organisation's providers, keys and drift."""
 
 from __future__ import annotations
 
@@ -15,19 +15,18 @@ from lockwarden.core.values.signing_keys import KeyState
 
 
 class ReleaseUseJson(Struct, frozen=True, kw_only=True):
-    """One version of a provider, and who locks it."""
+    """A provider version and the repositories that lock it."""
 
     version: str
     signing: Signing
-    """“not known” where the origin was not asked, did not answer, or gave no list."""
+    """“not known” if the origin registry was not queried, did not respond or returned no checksums."""
     signed_by_fingerprints: list[HexDigits]
     repositories: list[str]
-    """Labels of repositories at their revisions."""
+    """Repository labels (name and revision)."""
     lock_files: int
 
     @classmethod
     def of(cls, release: ReleaseUse) -> Self:
-        """One version."""
         return cls(
             version=str(release.version),
             signing=release.signing,
@@ -38,18 +37,17 @@ class ReleaseUseJson(Struct, frozen=True, kw_only=True):
 
 
 class ProviderUseJson(Struct, frozen=True, kw_only=True):
-    """One provider that is locked somewhere."""
+    """A provider that at least one repository locks."""
 
     address: str
     repositories: int
-    """How many use it; one at two revisions counts once."""
+    """Number of distinct repositories that use the provider, regardless of revision."""
     lock_files: int
     versions: list[ReleaseUseJson]
-    """The newest first."""
+    """Newest first."""
 
     @classmethod
     def of(cls, use: ProviderUse) -> Self:
-        """One provider."""
         return cls(
             address=str(use.address),
             repositories=len(use.repositories),
@@ -59,10 +57,10 @@ class ProviderUseJson(Struct, frozen=True, kw_only=True):
 
 
 class KeyRelianceJson(Struct, frozen=True, kw_only=True):
-    """A signing key that stands behind something that is locked. User IDs are claims of whoever made the key."""
+    """A key that signed a locked release. User IDs are chosen by the key's creator and are not verified."""
 
     fingerprint: HexDigits
-    """Of the primary key."""
+    """Fingerprint of the primary key."""
     key_id: HexDigits
     """The last 16 digits of the fingerprint."""
     user_ids: list[str]
@@ -70,21 +68,19 @@ class KeyRelianceJson(Struct, frozen=True, kw_only=True):
     created: Time | None
     expires: Time | None
     state: KeyState
-    """Whether it could sign something today."""
+    """The key's current validity."""
     trusted: str | bool | None
-    """The rule of a policy that names the key for a provider; false when the policies name other keys; null when none
-    speaks of it."""
+    """The policy rule that pins the key, false if policies pin only other keys, or null if no rule applies."""
     providers: list[str]
     versions: int
     hashes: int
-    """Locked ones that its signatures cover, each once."""
+    """Number of distinct locked hashes that the key signed."""
     repositories: list[str]
-    """By name; one at two revisions counts once."""
+    """Distinct repository names, regardless of revision."""
     lock_files: int
 
     @classmethod
     def of(cls, reliance: KeyReliance) -> Self:
-        """One key."""
         key = reliance.key
         return cls(
             fingerprint=key.fingerprint,
@@ -104,21 +100,20 @@ class KeyRelianceJson(Struct, frozen=True, kw_only=True):
 
 
 class DriftingJson(Struct, frozen=True, kw_only=True):
-    """One way in which a provider is locked that is locked in other ways, too; it objects to nothing."""
+    """One variant of a provider entry that differs between lock files. Drift does not fail the audit."""
 
     address: str
     version: str
     kinds: list[DriftKind]
-    """In what it differs from what most lock files have; empty for what is usual."""
+    """How this variant differs from the most common one. Empty for that one."""
     hashes: list[str]
     lacking: list[str]
     """Hashes that other files lock for the same version."""
     repositories: list[str]
-    """Labels of repositories at their revisions."""
+    """Repository labels (name and revision)."""
 
     @classmethod
     def of(cls, row: DriftRow) -> Self:
-        """One way."""
         return cls(
             address=str(row.drift.address),
             version=str(row.form.version),

@@ -1,4 +1,4 @@
-"""The report about many repositories as JSON, `lockwarden.organisation/1`: full values in a stable order."""
+"""The `lockwarden.organisation/1` JSON report, with unabbreviated values in a stable order."""
 
 from __future__ import annotations
 
@@ -24,18 +24,17 @@ from lockwarden.core.values.severity import Severity
 
 
 class RepositoryProblemJson(Struct, frozen=True, kw_only=True):
-    """Something about a repository itself: why it was not looked at, or what of it was not."""
+    """Why a repository, or part of it, was not checked."""
 
     code: str
-    """A stable word; docs/problem-codes.md explains each."""
+    """Stable problem code. See docs/problem-codes.md."""
     severity: Severity
     message: str
     hint: str
-    """What to do about it; may be empty."""
+    """How to fix the problem. May be empty."""
 
     @classmethod
     def of(cls, problem: RepositoryProblem) -> Self:
-        """One problem."""
         return cls(code=problem.code, severity=problem.severity, message=problem.message, hint=problem.hint)
 
 
@@ -43,18 +42,17 @@ class RepositoryFileJson(Struct, frozen=True, kw_only=True):
     """One lock file of a repository."""
 
     path: str
-    """In the repository."""
+    """Path relative to the repository root."""
     exit_code: ExitCode
-    """What lockwarden check would end with for this file alone."""
+    """The exit code of `lockwarden check` for this file alone."""
     problems: list[ProblemJson]
-    """What is wrong with the file itself, and with what it is held against."""
+    """Problems with the lock file, its policy or its approvals."""
     policies: list[StandardFileJson]
-    """Every policy that counts."""
+    """The policies that apply."""
     approvals: list[StandardFileJson]
 
     @classmethod
     def of(cls, file: RepositoryFile) -> Self:
-        """One file, with what it was held against."""
         review = file.result.review
         problems: list[Problem | FileProblem] = [*file.result.problems, *(() if review is None else review.problems)]
         return cls(
@@ -75,33 +73,32 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
 
     name: str
     revision: str
-    """As it was asked for; empty for what the clone stands on."""
+    """The requested revision. Empty for HEAD."""
     label: str
-    """Name and revision, as the rest of the report calls it."""
+    """Name and revision. Identifies the repository elsewhere in the report."""
     commit: str
-    """The full ID; empty where none was found."""
+    """Full commit ID. Empty if the revision could not be resolved."""
     answer: RepositoryAnswer
     exit_code: ExitCode
     disowned: int
-    """Hashes that the origin disowns."""
+    """Number of disowned hashes."""
     unexplained: int
-    """Hashes that nobody vouches for and that no record accepts."""
+    """Number of unexplained hashes without an approval."""
     approved: int
-    """Hashes that nobody vouches for and that a record accepts."""
+    """Number of unexplained hashes with an approval."""
     unchecked: int
-    """Hashes that were not checked."""
+    """Number of unchecked hashes."""
     unsigned: int
-    """Entries whose release is not signed."""
+    """Number of provider entries whose release is unsigned."""
     drifting: int
-    """Entries that differ from what most lock files have, in more than h1 hashes."""
+    """Number of provider entries that differ from the most common variant, ignoring h1 hashes."""
     errors: int
-    """Other things that speak against what is locked."""
+    """Number of other errors."""
     problems: list[RepositoryProblemJson]
     lock_files: list[RepositoryFileJson]
 
     @classmethod
     def of(cls, row: RepositoryRow) -> Self:
-        """One row."""
         repository = row.repository
         return cls(
             name=repository.name,
@@ -123,44 +120,42 @@ class RepositoryJson(Struct, frozen=True, kw_only=True):
 
 
 class WhereJson(Struct, frozen=True, kw_only=True):
-    """One lock file that has it."""
+    """The location of a finding."""
 
     repository: str
-    """The label of the repository at its revision."""
+    """Repository label (name and revision)."""
     path: str
     line: int | None
-    """Line in the lock file, from 1; null where no line is to blame."""
+    """Line number, starting at 1. Null if the finding has no single line."""
 
     @classmethod
     def of(cls, where: Where) -> Self:
-        """One place."""
         return cls(repository=where.label, path=where.path, line=where.line)
 
 
 class SharedFindingJson(Struct, frozen=True, kw_only=True):
-    """One thing that speaks against what is locked, or leaves it open, with all the places that have it."""
+    """A finding and every location where it occurs."""
 
     code: str
-    """Of a problem, or a verdict."""
+    """Problem code or verdict."""
     severity: Severity
-    """An error objects; a warning may leave the answer open; a note is a finding that a record accepts."""
+    """An error fails the audit, a warning may make it incomplete, and a note is an approved finding."""
     name: str
-    """The code in a few words."""
+    """Short title of the code."""
     address: str | None
-    """Null when it is about a lock file itself."""
+    """Null if the finding applies to the whole lock file."""
     version: str | None
     hash: str
-    """Empty when it is about no single one."""
+    """Empty if the finding is not about a single hash."""
     message: str
     lines: list[str]
-    """What led there and what to do."""
+    """Reasons and hints."""
     approval: ApprovalJson | None
-    """The record that accepts it; null without one."""
+    """The approval that accepts the finding, or null."""
     where: list[WhereJson]
 
     @classmethod
     def of(cls, shared: SharedFinding) -> Self:
-        """One finding."""
         finding = shared.finding
         return cls(
             code=finding.code,
@@ -172,38 +167,41 @@ class SharedFindingJson(Struct, frozen=True, kw_only=True):
             message=shared.message,
             lines=list(finding.lines),
             approval=None if finding.approval is None else ApprovalJson.of(finding.approval),
-            where=[WhereJson.of(each) for each in shared.where],
+            where=[WhereJson.of(location) for location in shared.where],
         )
 
 
 class OrganisationJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden organisation --format json` writes. Members may be added; none is removed or changes its meaning
-    within version 1."""
+    """Output of `lockwarden organisation --format json`.
+
+    Within version 1, fields may be added but are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.organisation/1"] = "lockwarden.organisation/1"
     answer: str
-    """What all repositories come to, in words."""
+    """The overall result."""
     exit_code: ExitCode
-    """0 nothing to object to, 1 findings, 2 a repository or a lock file cannot be read, or there is none, 3 something
-    could not be verified and nothing worse was found."""
+    """0: passed. 1: findings. 2: a repository or lock file is unreadable, or none was found. 3: verification was
+    incomplete.
+    """
     policies: list[StandardFileJson]
-    """The organisation's own; empty where none was named."""
+    """The organisation-wide policy. Empty if none was set."""
     standards_at: str
-    """The revision of each repository at which its own policy and approvals count."""
+    """The revision from which each repository's policy and approvals were read."""
     sources: list[SourceJson]
     configuration: ConfigurationJson | None
-    """Null where none was looked for."""
+    """Null if no CLI configuration was loaded."""
     repositories: list[RepositoryJson]
-    """The worst first."""
+    """Worst result first."""
     findings: list[SharedFindingJson]
-    """The loudest first."""
+    """Highest severity first."""
     providers: list[ProviderUseJson]
     keys: list[KeyRelianceJson]
-    """Those that most repositories rely on first."""
+    """Most widely used first."""
     drift: list[DriftingJson]
     tool: ToolJson
     omitted: int | UnsetType = UNSET
-    """How many things are left out because the report would be too large; absent when nothing is."""
+    """Number of items omitted to fit the size limit. Absent if the report is complete."""
 
 
 def json_organisation(
@@ -213,7 +211,7 @@ def json_organisation(
     limit: int = MAX_JSON_SIZE,
     on_omitted: Callable[[int], None] | None = None,
 ) -> str:
-    """The whole report as one JSON object, indented, with a line feed at the end. It is plain ASCII.
+    """Render the report as indented ASCII JSON with a trailing newline.
 
     If it exceeds `limit` bytes, the last items of its lists are omitted and counted.
     """
@@ -222,12 +220,12 @@ def json_organisation(
 
 def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str, int]:
     result = tables.result
-    room = Room(budget, depth=2)
-    findings = room.taken("findings", map(SharedFindingJson.of, tables.findings))
-    repositories = room.taken("repositories", map(RepositoryJson.of, tables.repositories))
-    keys = room.taken("keys", map(KeyRelianceJson.of, result.reliance.keys))
-    providers = room.taken("providers", map(ProviderUseJson.of, result.reliance.providers))
-    drift = room.taken("drift", map(DriftingJson.of, tables.drift))
+    limiter = Room(budget, depth=2)
+    findings = limiter.taken("findings", map(SharedFindingJson.of, tables.findings))
+    repositories = limiter.taken("repositories", map(RepositoryJson.of, tables.repositories))
+    keys = limiter.taken("keys", map(KeyRelianceJson.of, result.reliance.keys))
+    providers = limiter.taken("providers", map(ProviderUseJson.of, result.reliance.providers))
+    drift = limiter.taken("drift", map(DriftingJson.of, tables.drift))
     document = OrganisationJson(
         answer=answer_in_words(result),
         exit_code=result.exit_code,
@@ -241,6 +239,6 @@ def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str,
         keys=keys,
         drift=drift,
         tool=ToolJson(version=version),
-        omitted=sum(room.omitted.values()) or UNSET,
+        omitted=sum(limiter.omitted.values()) or UNSET,
     )
-    return json_text(document), sum(room.omitted.values())
+    return json_text(document), sum(limiter.omitted.values())

@@ -1,4 +1,4 @@
-"""The report about many repositories as Markdown: what is wrong first, within a limit."""
+"""The organisation report as size-limited Markdown, with findings first."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from lockwarden.core.reports.model.limits import first_of
 from lockwarden.core.values.severity import Severity
 
 LIMIT: Final = 60_000
-"""Bytes: less than the comment of a pull request may have."""
+"""Maximum bytes, chosen to fit in a pull request comment."""
 _NAMES: Final = 10
 _REASONS: Final = 8
 _SHARE: Final = 0.6
 
 
 def markdown_organisation(tables: OrganisationTables, *, limit: int = LIMIT) -> str:
-    """The whole report. What matters most has room first; what is left out is counted."""
+    """Render the report. Over `limit`, the least important items are omitted and counted."""
     result = tables.result
     page = MarkdownPage(limit=limit)
     head = [
@@ -104,9 +104,9 @@ def _table(
 
 def _finding(shared: SharedFinding) -> list[str]:
     finding = shared.finding
-    about = f" in {code(shared.release)}" if shared.release else ""
+    subject = f" in {code(shared.release)}" if shared.release else ""
     lines = (
-        f"- {SEVERITY_SIGNS[finding.severity]} **{prose(finding.name)}**{about}: {prose(shared.message)}",
+        f"- {SEVERITY_SIGNS[finding.severity]} **{prose(finding.name)}**{subject}: {prose(shared.message)}",
         *(f"  - {prose(line)}" for line in first_of(finding.lines, _REASONS)),
         f"  - {_names(shared.labels)}",
     )
@@ -115,14 +115,14 @@ def _finding(shared: SharedFinding) -> list[str]:
 
 def _repository(row: RepositoryRow) -> str:
     repository = row.repository
-    told = [*numbers_of(row), *(problem.message for problem in repository.problems)]
+    details = [*numbers_of(row), *(problem.message for problem in repository.problems)]
     return table_row(
         (
             code(repository.label),
             code(repository.commit[:12]),
             str(row.files),
             f"{row.answer.sign} {row.answer.label}",
-            "; ".join(map(prose, told)) or "-",
+            "; ".join(map(prose, details)) or "-",
         )
     )
 

@@ -1,4 +1,4 @@
-"""What is said of many repositories in words, alike in every form of the report."""
+"""Wording shared by all formats of the organisation report."""
 
 from __future__ import annotations
 
@@ -23,41 +23,38 @@ NOTHING_READ = "No lock file was found"
 
 
 def amount(number: int, one: str, many: str = "") -> str:
-    """A number with its noun."""
     return f"{number:,} {one if number == 1 else many or f'{one}s'}"
 
 
 def answer_in_words(result: OrganisationResult) -> str:
-    """What the whole organisation comes to."""
     if not any(repository.files for repository in result.repositories):
         return NOTHING_READ
     return _ANSWERS[result.exit_code]
 
 
 def counts_in_words(tables: OrganisationTables) -> str:
-    """How much was looked at, in one line."""
     result = tables.result
-    reliance = result.reliance
-    releases = sum(len(provider.releases) for provider in reliance.providers)
+    inventory = result.reliance
+    releases = sum(len(provider.releases) for provider in inventory.providers)
     parts = (
         amount(len(result.repositories), "repository", "repositories"),
         amount(len(result.run.files), "lock file"),
-        amount(len(reliance.providers), "provider"),
+        amount(len(inventory.providers), "provider"),
         amount(releases, "version"),
-        amount(len(reliance.keys), "signing key"),
+        amount(len(inventory.keys), "signing key"),
     )
     return ", ".join(parts)
 
 
 def answers_line(tables: OrganisationTables) -> str:
-    """How many repositories come to what, as in “Findings: 3; Nothing to object to: 40”."""
+    """Count repositories by status, for example "Failed: 3; Passed: 40"."""
     order = {row.answer: None for row in tables.repositories}
-    return "; ".join(f"{each.label}: {tables.counts[each]}" for each in order)
+    return "; ".join(f"{status.label}: {tables.counts[status]}" for status in order)
 
 
 def numbers_of(row: RepositoryRow) -> Iterator[str]:
-    """What there is to say of a repository in numbers; nothing of what is none."""
-    for number, one, many in (
+    """Yield the nonzero counts of a repository."""
+    for number, singular, plural in (
         (row.disowned, "disowned hash", "disowned hashes"),
         (row.unexplained, "unexplained hash", "unexplained hashes"),
         (row.errors, "other error", "other errors"),
@@ -67,28 +64,26 @@ def numbers_of(row: RepositoryRow) -> Iterator[str]:
         (row.approved, "approved hash", "approved hashes"),
     ):
         if number:
-            yield amount(number, one, many)
+            yield amount(number, singular, plural)
 
 
 def some_of(names: Sequence[str], limit: int) -> str:
-    """The first of some names, and how many more there are."""
+    """Join the first `limit` names and count the rest."""
     more = f" and {len(names) - limit} more" if len(names) > limit else ""
     return f"{', '.join(names[:limit])}{more}"
 
 
 def drift_words(form: DriftForm) -> str:
-    """In what a way differs from the usual one; that it is the usual one where it does not."""
+    """Describe how a variant differs from the most common one."""
     return " and ".join(DRIFT_WORDS[kind] for kind in form.kinds) or "usual"
 
 
 def trust_words(reliance: KeyReliance) -> str:
-    """What the policies say of a key, also where they say nothing."""
     if reliance.trusted is False:
         return "the policies name other keys for these providers"
     return trust_in_words(reliance.trusted) or "no policy names it"
 
 
 def standards_words(result: OrganisationResult) -> str:
-    """Whose policy and approvals count."""
     policy = files_line("the organisation's policy", result.policy_files) or "no policy of the organisation"
     return f"{policy}; policies and approvals of repositories as they are at {result.standards_at}"

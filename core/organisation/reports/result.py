@@ -1,4 +1,4 @@
-"""What one run over many repositories found, ready to be told: the value that every form of the report is made from."""
+"""The result of an organisation audit, from which every report format is rendered."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from lockwarden.core.values.severity import Severity
 
 
 class RepositoryProblem(Struct, frozen=True, kw_only=True):
-    """Something about a repository itself: why it was not looked at, or what of it was not."""
+    """Why a repository, or part of it, was not checked."""
 
     code: ProblemCode
     severity: Severity
@@ -29,9 +29,9 @@ class RepositoryFile(Struct, frozen=True, kw_only=True):
     """One lock file of a repository."""
 
     path: str
-    """In the repository, with slashes."""
+    """POSIX path relative to the repository root."""
     result: FileResult
-    """Its path is unique in the run."""
+    """`result.path` is unique across all repositories."""
 
 
 class RepositoryResult(Struct, frozen=True, kw_only=True, dict=True):
@@ -39,31 +39,31 @@ class RepositoryResult(Struct, frozen=True, kw_only=True, dict=True):
 
     name: str
     label: str
-    """Name and revision: what it is called where both matter. Unique in the run."""
+    """Unique label with the name and revision."""
     revision: str
-    """As it was asked for; empty for what the clone stands on."""
+    """The requested revision. Empty for HEAD."""
     commit: str
-    """The full ID; empty where none was found."""
+    """Full commit ID. Empty if the revision could not be resolved."""
     files: tuple[RepositoryFile, ...] = ()
     problems: tuple[RepositoryProblem, ...] = ()
 
     @cached_property
     def exit_code(self) -> ExitCode:
-        """The worst of its lock files, and of what is wrong with the repository."""
+        """The worst exit code of the repository and its lock files."""
         own = code_for(unusable=any(problem.severity is Severity.ERROR for problem in self.problems))
         return worst((own, *(file.result.exit_code for file in self.files)))
 
 
 class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
-    """All repositories of a run, in the order in which they were given."""
+    """The results of all repositories, in input order."""
 
     repositories: tuple[RepositoryResult, ...]
     run: RunResult
-    """The same lock files without their repositories, and the sources that were asked."""
+    """The same lock files as a flat list, with the queried sources."""
     policy_files: tuple[StandardFile, ...] = ()
-    """The organisation's policy; empty where none was named."""
+    """The organisation-wide policy, if any."""
     standards_at: str = ""
-    """The revision at which each repository's own policy and approvals count."""
+    """The revision from which each repository's policy and approvals were read."""
 
     @property
     def files(self) -> Iterator[tuple[RepositoryResult, RepositoryFile]]:
@@ -74,13 +74,12 @@ class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def exit_code(self) -> ExitCode:
-        """The worst of the repositories. A run that found no lock file has looked at nothing, and is never good."""
-        nothing = code_for(unusable=not any(repository.files for repository in self.repositories))
-        return worst((nothing, *(repository.exit_code for repository in self.repositories)))
+        """The worst exit code of any repository. Finding no lock file at all is an error."""
+        empty_code = code_for(unusable=not any(repository.files for repository in self.repositories))
+        return worst((empty_code, *(repository.exit_code for repository in self.repositories)))
 
     @cached_property
     def reliance(self) -> Reliance:
-        """What the repositories rely on together: providers, versions and keys."""
         return reliance_of(
             HeldFile(repository=repository.name, label=repository.label, review=file.result.review)
             for repository, file in self.files
@@ -89,10 +88,10 @@ class OrganisationResult(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def drift(self) -> tuple[Drift, ...]:
-        """How the lock files differ in what they lock, the loudest first."""
+        """Differences between lock files, most significant first."""
         return self.run.drift
 
     @cached_property
     def labels(self) -> dict[str, RepositoryResult]:
-        """The repository that holds each lock file, by the file's path in the run."""
+        """Maps each `FileResult.path` to its repository."""
         return {file.result.path: repository for repository, file in self.files}

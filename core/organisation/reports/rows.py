@@ -1,4 +1,4 @@
-"""The tables of the report about many repositories, as values that every form shows."""
+"""Table data shared by all formats of the organisation report."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from lockwarden.core.values.severity import Severity
 
 
 class RepositoryAnswer(LabelledEnum):
-    """What a repository comes to; the worst first."""
+    """The result for one repository, ordered from worst to best."""
 
     UNREADABLE = "Cannot be read", "Cannot be read"
     PARTLY = "Not all of it can be read", "Not all of it can be read"
@@ -36,7 +36,6 @@ class RepositoryAnswer(LabelledEnum):
 
     @property
     def sign(self) -> str:
-        """A sign that stands beside the words."""
         return _SIGNS[self]
 
 
@@ -54,43 +53,44 @@ SEVERITY_SIGNS: Final = {Severity.ERROR: "✗", Severity.WARNING: "▲", Severit
 
 
 def answer_of_repository(repository: RepositoryResult) -> RepositoryAnswer:
-    """What a repository comes to, in words. One that was not looked at is never called good."""
-    read = any(file.result.review is not None for file in repository.files)
+    """Return the repository's status. It can only pass if a lock file was checked."""
+    has_review = any(file.result.review is not None for file in repository.files)
     match repository.exit_code:
         case ExitCode.UNUSABLE_INPUT:
-            return RepositoryAnswer.PARTLY if read else RepositoryAnswer.UNREADABLE
+            return RepositoryAnswer.PARTLY if has_review else RepositoryAnswer.UNREADABLE
         case ExitCode.FINDINGS:
             return RepositoryAnswer.FINDINGS
         case ExitCode.INCOMPLETE:
             return RepositoryAnswer.INCOMPLETE
         case _:
-            if read:
+            if has_review:
                 return RepositoryAnswer.GOOD
             return RepositoryAnswer.EMPTY if repository.commit else RepositoryAnswer.NOT_LOOKED_AT
 
 
 class RepositoryRow(Struct, frozen=True, kw_only=True):
-    """One repository at one revision, in numbers."""
+    """Counts for one repository.
+
+    `unsigned` and `drifting` count provider entries, and the verdict fields count hashes.
+    """
 
     repository: RepositoryResult
     answer: RepositoryAnswer
     files: int
     disowned: int
-    """Hashes, as with the next three."""
     unexplained: int
     approved: int
     unchecked: int
     unsigned: int
-    """Entries, as with the next."""
     drifting: int
     errors: int
-    """Other things that speak against what is locked."""
+    """Errors other than disowned and unexplained hashes."""
     standards: tuple[str, ...]
-    """By what its lock files were judged, each distinct once."""
+    """Descriptions of the distinct policies and approvals that applied."""
 
 
 class DriftRow(Struct, frozen=True, kw_only=True):
-    """One way in which a provider is locked that others lock in another way."""
+    """One variant of a provider entry and the repositories that use it."""
 
     drift: Drift
     form: DriftForm
@@ -98,13 +98,13 @@ class DriftRow(Struct, frozen=True, kw_only=True):
 
 
 class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
-    """What the report shows, worked out once."""
+    """Lazily computed tables of the report."""
 
     result: OrganisationResult
 
     @cached_property
     def repositories(self) -> tuple[RepositoryRow, ...]:
-        """The worst first; of equals in the order in which they were given."""
+        """Rows ordered by worst result, then input order."""
         entries = _Entries()
         drifting = self._drifting
         rows = [_row(repository, entries, drifting) for repository in self.result.repositories]
@@ -113,12 +113,12 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def findings(self) -> tuple[SharedFinding, ...]:
-        """Errors first, then warnings and what was not checked, then what records accept."""
+        """Errors, then warnings and incomplete checks, then approved findings."""
         return shared_findings(self.result)
 
     @cached_property
     def drift(self) -> tuple[DriftRow, ...]:
-        """Every way of each provider of which some way stands out."""
+        """All variants of each provider that has an outlier."""
         labels = self.result.labels
         return tuple(
             DriftRow(drift=drift, form=form, labels=tuple(dict.fromkeys(labels[path].label for path in form.paths)))
@@ -129,35 +129,35 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def unsigned(self) -> tuple[ProviderUse, ...]:
-        """The providers of which some locked version is not signed."""
+        """Providers with at least one unsigned locked version."""
         return tuple(provider for provider in self.result.reliance.providers if provider.signing is Signing.UNSIGNED)
 
     @cached_property
     def counts(self) -> Mapping[RepositoryAnswer, int]:
-        """How many repositories come to what."""
-        found: dict[RepositoryAnswer, int] = {}
+        """The number of repositories with each status."""
+        counts: dict[RepositoryAnswer, int] = {}
         for row in self.repositories:
-            found[row.answer] = found.get(row.answer, 0) + 1
-        return found
+            counts[row.answer] = counts.get(row.answer, 0) + 1
+        return counts
 
     @cached_property
     def _drifting(self) -> Mapping[str, frozenset[ProviderAddress]]:
-        found: defaultdict[str, set[ProviderAddress]] = defaultdict(set)
+        by_path: defaultdict[str, set[ProviderAddress]] = defaultdict(set)
         for row in self.drift:
             if row.form.stands_out:
                 for path in row.form.paths:
-                    found[path].add(row.drift.address)
-        return {path: frozenset(addresses) for path, addresses in found.items()}
+                    by_path[path].add(row.drift.address)
+        return {path: frozenset(addresses) for path, addresses in by_path.items()}
 
 
 class _Entries:
-    """Numbers of entries; those of equal entries are worked out once."""
+    """Counts findings once per distinct provider entry."""
 
     def __init__(self) -> None:
         self._known: dict[int, tuple[int, ...]] = {}
 
     def of(self, provider: ProviderReview) -> tuple[int, ...]:
-        # Entries that follow another one share its counts (`Judging`), which the result keeps: no other gets their id.
+        # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
         key = id(provider.counts)
         if key not in self._known:
             self._known[key] = (
@@ -177,7 +177,7 @@ def _row(
     reviews = [file.result.review for file in repository.files if file.result.review is not None]
     numbers = [entries.of(provider) for review in reviews for provider in review.providers]
     disowned, unexplained, approved, unchecked, unsigned, errors = map(sum, zip(_NOTHING, *numbers, strict=True))
-    about_files = sum(problem.severity is Severity.ERROR for review in reviews for problem in review.problems)
+    file_errors = sum(problem.severity is Severity.ERROR for review in reviews for problem in review.problems)
     return RepositoryRow(
         repository=repository,
         answer=answer_of_repository(repository),
@@ -188,6 +188,6 @@ def _row(
         unchecked=unchecked,
         unsigned=unsigned,
         drifting=sum(len(drifting.get(file.result.path, ())) for file in repository.files),
-        errors=errors + about_files,
+        errors=errors + file_errors,
         standards=tuple(dict.fromkeys(standards_line(review.standards) for review in reviews)),
     )

@@ -1,4 +1,4 @@
-"""What speaks against what many repositories lock: each thing once, with all the places that have it."""
+"""Merge identical findings across repositories."""
 
 from __future__ import annotations
 
@@ -19,22 +19,22 @@ from lockwarden.core.values.versions import Version
 
 
 class Where(Struct, frozen=True):
-    """One lock file that has it."""
+    """The location of a finding."""
 
     label: str
-    """Of the repository at its revision."""
+    """Repository name and revision."""
     path: str
-    """In the repository."""
+    """Relative to the repository root."""
     line: int | None
 
 
 class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
-    """One thing to tell, wherever it stands."""
+    """A finding and every location where it occurs."""
 
     finding: Finding
-    """As the first place has it."""
+    """The first occurrence."""
     address: ProviderAddress | None
-    """None for what is about a lock file itself."""
+    """None if the finding applies to a whole lock file."""
     version: Version | None
     message: str
     where: tuple[Where, ...]
@@ -43,12 +43,12 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def labels(self) -> tuple[str, ...]:
-        """The repositories, each once."""
-        return tuple(dict.fromkeys(each.label for each in self.where))
+        """The distinct repository labels."""
+        return tuple(dict.fromkeys(location.label for location in self.where))
 
     @property
     def kind(self) -> str:
-        """What the page calls its sort: the verdict of a hash, what a record accepts, what is open, or its weight."""
+        """The HTML filter category: a verdict, "approved", "open" or a severity."""
         if self.finding.approval is not None:
             return "approved"
         if self.finding.code in {ProblemCode.DISOWNED, ProblemCode.UNEXPLAINED}:
@@ -57,44 +57,46 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def release(self) -> str:
-        """The provider and its version; empty for what is about a lock file."""
+        """The provider and version, or empty for a file-level finding."""
         return "" if self.address is None else f"{self.address} {self.version}"
 
 
 def shared_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
-    """Everything that is an error, a warning or an approval, the loudest first; of equals what most places have."""
-    found: dict[Hashable, _Collected] = {}
-    known = _Known()
+    """Merge errors, warnings and approvals, ordered by severity and then by number of repositories."""
+    groups: dict[Hashable, _Collected] = {}
+    cache = _Known()
     for repository, file in result.files:
         for finding in file_findings(file.result):
             if _counts(finding):
-                told = _Told(key=_key(None, finding), finding=finding, entry=None)
-                found.setdefault(told.key, _Collected(told)).add(told, Where(repository.label, file.path, finding.line))
+                occurrence = _Told(key=_key(None, finding), finding=finding, entry=None)
+                groups.setdefault(occurrence.key, _Collected(occurrence)).add(
+                    occurrence, Where(repository.label, file.path, finding.line)
+                )
         for provider in () if file.result.review is None else file.result.review.providers:
-            for told in known.of(provider):
-                where = Where(repository.label, file.path, _line(told, provider))
-                found.setdefault(told.key, _Collected(told)).add(told, where)
-    return tuple(sorted((each.shared() for each in found.values()), key=_order))
+            for occurrence in cache.of(provider):
+                location = Where(repository.label, file.path, _line(occurrence, provider))
+                groups.setdefault(occurrence.key, _Collected(occurrence)).add(occurrence, location)
+    return tuple(sorted((group.shared() for group in groups.values()), key=_order))
 
 
 class _Told(Struct, frozen=True, kw_only=True):
-    """One thing that is told of entries that are judged alike, wherever they stand."""
+    """A finding with the key that identifies its duplicates."""
 
     key: Hashable
     finding: Finding
     entry: LockedProvider | None
     reasons: tuple[tuple[str, Reason], ...] = ()
-    """The hashes that were not checked, each with why."""
+    """Unchecked hashes and the reason for each."""
 
 
 class _Known:
-    """What is told of entries: it is worked out once for those that were judged as one."""
+    """Computes findings once per distinct provider entry."""
 
     def __init__(self) -> None:
         self._told: dict[int, tuple[_Told, ...]] = {}
 
     def of(self, provider: ProviderReview) -> tuple[_Told, ...]:
-        # Entries that follow another one share its counts (`Judging`), which the result keeps: no other gets their id.
+        # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
         key = id(provider.counts)
         if key not in self._told:
             self._told[key] = tuple(_of_entry(provider))
@@ -102,7 +104,7 @@ class _Known:
 
 
 def _of_entry(provider: ProviderReview) -> Iterator[_Told]:
-    """What is told of an entry; its hashes that were not checked together."""
+    """Yield an entry's findings, with all of its unchecked hashes combined into one."""
     entry, unchecked = provider.entry, list[Finding]()
     for finding in filter(_counts, provider_findings(provider)):
         if finding.code is ProblemCode.UNCHECKED:
@@ -120,8 +122,6 @@ def _of_entry(provider: ProviderReview) -> Iterator[_Told]:
 
 
 class _Collected:
-    """One thing with the places that have it."""
-
     def __init__(self, told: _Told) -> None:
         self._first = told
         self._taken: set[int] = set()
@@ -138,9 +138,9 @@ class _Collected:
         entry, message = self._first.entry, self._first.finding.message
         if self._reasons:
             count = len(self._reasons)
-            (why, _), *others = Counter(self._reasons.values()).most_common()
+            (reason, _), *others = Counter(self._reasons.values()).most_common()
             more = f", and for {len(others)} other reasons" if others else ""
-            message = f"{count} {'hashes were' if count > 1 else 'hash was'} not checked: {why}{more}"
+            message = f"{count} {'hashes were' if count > 1 else 'hash was'} not checked: {reason}{more}"
         return SharedFinding(
             finding=self._first.finding,
             address=None if entry is None else entry.address,
@@ -156,13 +156,12 @@ def _counts(finding: Finding) -> bool:
 
 
 def _key(entry: LockedProvider | None, finding: Finding) -> Hashable:
-    """What makes two findings one."""
     release = None if entry is None else (entry.address, entry.version)
     return release, finding.key
 
 
 def _line(told: _Told, provider: ProviderReview) -> int | None:
-    """Where it stands in this file: the line of the hash, or where the entry begins."""
+    """Return the line of the hash, or the first line of the provider block."""
     if told.reasons:
         return None
     subject = told.finding.subject

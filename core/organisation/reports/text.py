@@ -1,4 +1,4 @@
-"""The report about many repositories as plain text: what is wrong first, and nothing of repositories that are well."""
+"""The organisation report as plain text. Repositories that passed are only counted."""
 
 from __future__ import annotations
 
@@ -27,13 +27,11 @@ from lockwarden.core.values.severity import Severity
 
 MAX_SIZE: Final = 40_000_000
 _NAMES: Final = 5
-"""Repositories that are named in a line; the JSON report and the page name all."""
 _REASONS: Final = 8
 _WELL: Final = frozenset({RepositoryAnswer.GOOD, RepositoryAnswer.EMPTY})
 
 
 def text_organisation(tables: OrganisationTables) -> str:
-    """The whole report, with a line feed at the end."""
     result = tables.result
     lines = [f"{answer_in_words(result)}: {counts_in_words(tables)}", answers_line(tables)]
     for title, section in (
@@ -46,8 +44,8 @@ def text_organisation(tables: OrganisationTables) -> str:
         ("Signing keys", _keys(result)),
         ("Used by one repository only", _lone(result)),
     ):
-        told = list(section)
-        lines += ["", title, *(f"  {line}" for line in told)] if told else []
+        section_lines = list(section)
+        lines += ["", title, *(f"  {line}" for line in section_lines)] if section_lines else []
     lines += ["", f"Held against: {standards_words(result)}"]
     if result.run.configuration is not None:
         lines.append(configuration_line(result.run.configuration))
@@ -68,8 +66,8 @@ def _repositories(tables: OrganisationTables) -> Iterator[str]:
 def _findings(tables: OrganisationTables, severity: Severity) -> Iterator[str]:
     for finding in tables.findings:
         if finding.finding.severity is severity:
-            about = f" in {finding.release}" if finding.release else ""
-            yield f"{SEVERITY_SIGNS[severity]} {finding.finding.name}{about}: {finding.message}"
+            subject = f" in {finding.release}" if finding.release else ""
+            yield f"{SEVERITY_SIGNS[severity]} {finding.finding.name}{subject}: {finding.message}"
             yield from (f"    {line}" for line in first_of(finding.finding.lines, _REASONS))
             yield f"    {_held_by(finding)}"
 
