@@ -30,7 +30,7 @@ def main() -> int:
 def _is_here(entry: str) -> bool:
     """Return whether an entry is relative, or is the current directory without containing Lockwarden."""
     if not os.path.isabs(entry):  # noqa: PTH117 - pathlib is not imported yet
-        return not entry or os.path.exists(entry)  # noqa: PTH110 - some entries are no paths, but marks for hooks
+        return not entry or os.path.exists(entry)  # noqa: PTH110 - import hooks add entries that are not paths
     try:
         cwd = os.getcwd()  # noqa: PTH109
     except OSError:

@@ -130,19 +130,21 @@ class KeyMaker:
             )
         except (OSError, subprocess.TimeoutExpired) as error:
             raise ToolError(
-                "gpg, which makes the demo's signing keys, cannot be run",
-                hint="install GnuPG 2.2 or newer (package gnupg) and see that gpg is on PATH",
+                "cannot run gpg to generate the demo's signing keys",
+                hint="install GnuPG 2.2 or newer (package `gnupg`) and make sure `gpg` is on PATH",
             ) from error
         if process.returncode != 0:
             stderr = process.stderr.decode("utf-8", "replace").strip()
-            raise ToolError(f"gpg failed while it made the demo's keys: {stderr}", hint="run gpg --version by hand")
+            raise ToolError(
+                f"gpg failed to generate the demo's keys: {stderr}", hint="check that `gpg --version` works"
+            )
         return process.stdout
 
 
 def _short_folder() -> str:
     """Return the system temporary directory, or /tmp if that path is too long for a socket."""
     default = tempfile.gettempdir()
-    return default if len(default) <= _LONGEST_FOLDER else "/tmp"  # noqa: S108 - mkdtemp makes a private folder in it
+    return default if len(default) <= _LONGEST_FOLDER else "/tmp"  # noqa: S108 - mkdtemp is private
 
 
 def _created_fingerprint(status: bytes) -> str:
@@ -150,4 +152,4 @@ def _created_fingerprint(status: bytes) -> str:
         fields = line.split()
         if fields[:2] == ["[GNUPG:]", "KEY_CREATED"]:
             return fields[3]
-    raise ToolError("gpg made a key but did not say which", hint="run gpg --version by hand")
+    raise ToolError("gpg did not report the new key's fingerprint", hint="check that `gpg --version` works")

@@ -30,9 +30,8 @@ def released_again(notary: Notary) -> Story:
     fresh = [text for text in signed(release) if text not in signed(first)]
     content = contents(before, "linux_amd64")
     return Story(
-        title="The same version, released again",
-        tells="The lock file has the packages of the first release. The publisher has replaced them since, and signed a"
-        " new list: the old zh are disowned, the new ones are new.",
+        title="Re-released version",
+        tells="The publisher replaced and re-signed the packages after this version was locked.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 1.0", hashes=(*signed(first), *content)),
         verdicts=all_are("disowned", old)
@@ -50,8 +49,7 @@ def planted(notary: Notary) -> Story:
     genuine = (*signed(release), *contents(packages, "linux_amd64", "windows_amd64"))
     return Story(
         title="Two planted hashes",
-        tells="Beside the right hashes stand the h1 and the zh of a package that nobody released. Every client command"
-        " keeps them and would install that package.",
+        tells="Someone added the h1 and zh of an unpublished package. `init` keeps both and would accept that package.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=(*genuine, *hostile.hashes)),
         verdicts=all_are("confirmed", genuine) | {hostile.zh: "disowned", hostile.h1: "unexplained"},

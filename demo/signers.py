@@ -70,7 +70,7 @@ class Record:
             keys = {Role(role): SigningKey(**fields) for role, fields in document["keys"].items()}
             signatures = {label: base64.b64decode(raw, validate=True) for label, raw in document["signatures"].items()}
         except (KeyError, TypeError, AttributeError, binascii.Error) as error:
-            raise ValueError("not a record of the demo's signatures") from error
+            raise ValueError("invalid demo signature file") from error
         return cls(keys, signatures)
 
 

@@ -37,9 +37,8 @@ def plain(notary: Notary) -> Story:
     locked = (*signed(release), *contents(packages, *FIVE))
     mirrored = Mirrored(address=address, version=version, packages=packages)
     return Story(
-        title="A release as it should be",
-        tells="Signed, and every hash of the lock file is one that the origin vouches for. One zh is no package but the"
-        " release's manifest.",
+        title="Healthy release",
+        tells="The release is signed and the origin registry confirms every locked hash.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 3.2", hashes=locked),
         mirrored=mirrored,
@@ -63,9 +62,8 @@ def two_keys(notary: Notary) -> Story:
     locked = (*signed(release), *contents(packages, "linux_amd64", "darwin_arm64"))
     mirrored = Mirrored(address=address, version=version, packages=packages)
     return Story(
-        title="Two keys, one of them expired",
-        tells="The publisher changed keys. The registry still offers the expired one first; this release was signed by"
-        " the other.",
+        title="Rotated signing key",
+        tells="The registry still lists an expired key, but the current key signed this release.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints=">= 1.6.0", hashes=locked),
         mirrored=mirrored,
@@ -90,9 +88,8 @@ def signing_subkey(notary: Notary) -> Story:
     locked = (packages["linux_amd64"].zh, packages["linux_arm64"].zh, packages["linux_amd64"].h1)
     missing = [text for text in signed(release) if text not in locked]
     return Story(
-        title="Signed by a subkey, locked on one machine",
-        tells="The primary key only certifies; its subkey signed. The lock file knows linux only: the other signed zh"
-        " are new. The h1 that this registry reports are offered: no signature covers them.",
+        title="Locked for Linux only",
+        tells="A subkey signed this release. The signed hashes of the other platforms can be added.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 0.9.0", hashes=locked),
         verdicts=all_are("confirmed", locked)
@@ -107,8 +104,8 @@ def no_keys(notary: Notary) -> Story:
     release = published(notary, address, version, packages, signer=Role.UNPUBLISHED, offered=(), days_ago=200)
     locked = (*signed(release), *contents(packages, "linux_amd64"))
     return Story(
-        title="No keys: signing skipped",
-        tells="The registry offers no signing key for this publisher. Its word is all that stands behind these hashes.",
+        title="Unsigned release",
+        tells="The registry publishes no signing key, so these hashes rely on the registry alone.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=locked),
         verdicts=all_are("confirmed", locked),

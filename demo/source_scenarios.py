@@ -41,9 +41,8 @@ def lying_registry(notary: Notary) -> Story:
     )
     genuine = (*signed(release), *contents(packages, *(name for name in FIVE if name != "darwin_arm64")))
     return Story(
-        title="A registry that reports a wrong h1",
-        tells="For darwin_arm64 the registry reports an h1 that its own, signed package does not have. tofu records it"
-        " without a look; only who downloads the package can tell.",
+        title="Registry reports a wrong h1",
+        tells="The darwin_arm64 h1 does not match the signed package. `tofu init` records it without checking.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints=">= 5.0.0, < 6.0.0", hashes=(*genuine, wrong_h1)),
         verdicts=all_are("confirmed", genuine),
@@ -57,9 +56,8 @@ def other_bytes(notary: Notary) -> Story:
     release = published(notary, address, version, packages, signer=Role.RELEASES, offered=(Role.RELEASES,), days_ago=48)
     locked = (*signed(release), *contents(packages, "linux_amd64"))
     return Story(
-        title="A mirror with another package",
-        tells="For linux_amd64 the mirror serves other files than the origin under the same version. Its hashes are"
-        " offered; nobody signed them, and neither side confirms the other.",
+        title="Mirror package mismatch",
+        tells="The mirror's linux_amd64 package contains different files from the signed original.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 1.4", hashes=locked),
         mirrored=Mirrored(address=address, version=version, packages=packages | {"linux_amd64": mirror_package}),
@@ -76,9 +74,8 @@ def repacked(notary: Notary) -> Story:
     )
     genuine = (*signed(release), *contents(packages, "linux_amd64"))
     return Story(
-        title="A mirror that repackages",
-        tells="The mirror's archive holds the same files in another zip: the h1 is the same, the zh is not. That zh is"
-        " in the lock file, and the origin's signed list does not have it.",
+        title="Repackaged by a mirror",
+        tells="The mirror zipped the same files again. The h1 matches, but the publisher never signed the locked zh.",
         release=release,
         lock=LockEntry(address=address, version=version, hashes=(*genuine, rezipped.zh)),
         mirrored=Mirrored(address=address, version=version, packages=packages | {"linux_amd64": rezipped}),
@@ -94,9 +91,8 @@ def withdrawn_platform(notary: Notary) -> Story:
     locked = (*signed(release), *contents(packages, "linux_amd64"))
     unverifiable = packages["darwin_arm64"].h1
     return Story(
-        title="A platform that is gone",
-        tells="The team uses darwin_arm64, and the signed list still names its package, but the registry answers that"
-        " there is none. Nobody can say any more whether that platform's h1 is right.",
+        title="Withdrawn platform",
+        tells="The registry no longer serves the darwin_arm64 package, so its h1 cannot be verified.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="4.0.0", hashes=(*locked, unverifiable)),
         answers={release.metadata_path("darwin_arm64"): gone, release.package_path("darwin_arm64"): gone},
@@ -113,9 +109,8 @@ def no_answer(notary: Notary) -> Story:
     locked = (*signed(release), *contents(packages, "linux_amd64"))
     unverifiable = packages["darwin_arm64"].h1
     return Story(
-        title="A package that does not come",
-        tells="The server of the packages answers 503 for darwin_arm64. The h1 of that package is neither confirmed nor"
-        " unexplained: it could not be checked.",
+        title="Failed download",
+        tells="The server returns HTTP 503 for darwin_arm64, so that h1 remains unchecked.",
         release=release,
         lock=LockEntry(address=address, version=version, constraints="~> 0.3.0", hashes=(*locked, unverifiable)),
         answers={release.package_path("darwin_arm64"): busy},

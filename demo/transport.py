@@ -27,9 +27,9 @@ class WorldTransport(httpx.AsyncBaseTransport):
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         host = request.url.host
         if request.url.scheme != "https" or request.url.port not in {None, 443}:
-            raise httpx.ConnectError("the demo world speaks https on port 443 only", request=request)
+            raise httpx.ConnectError("the demo only supports HTTPS on port 443", request=request)
         if host not in self._world.hosts:
-            raise httpx.ConnectError(f"the demo world has no host {host}", request=request)
+            raise httpx.ConnectError(f"host {host} does not exist in the demo", request=request)
         await asyncio.sleep(self._latency)
         response = self._world.respond(host, request.url.raw_path.decode("ascii"))
         if request.method not in {"GET", "HEAD"}:

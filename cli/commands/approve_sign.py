@@ -28,12 +28,12 @@ def approve_sign(path: str, *, key: str, signer: str, serial: int, yes: bool) ->
     if not yes:
         if not interactive:
             raise InputError(
-                "nobody is here to say that this is right, so it was not signed",
-                hint="a signature covers every record of the file, whoever wrote it; --yes signs without asking",
+                "cannot ask for confirmation without a terminal, so the approvals were not signed",
+                hint="review every approval above (the signature covers them all), then run again with `--yes`",
             )
         import click
 
-        if not click.confirm("Sign all of this?", default=False):
+        if not click.confirm("Sign all of these approvals?", default=False):
             return int(ExitCode.FINDINGS)
     out(shown(_written(sign_approvals(to_sign, key=key, environ=environ, on_terminal=interactive), to_sign)))
     return int(ExitCode.NOTHING_TO_OBJECT)
@@ -43,17 +43,17 @@ def _lines(to_sign: ToSign) -> Iterator[str]:
     records = to_sign.before.records
     today = clock().date()
     count = len(records)
-    yield f"{to_sign.path}: {count} record{'s'[: count != 1]}, to be signed under the serial number {to_sign.serial}"
+    yield f"{to_sign.path}: {count} approval{'s'[: count != 1]} to sign with serial number {to_sign.serial}"
     for record in records:
         yield from _record(record, today)
 
 
 def _record(record: Approval, today: date) -> Iterator[str]:
     platform = f" for {record.platform}" if record.platform is not None else ""
-    validity = "" if record.holds(today) else " (made on a day to come)" if record.is_to_come(today) else " (over)"
+    validity = "" if record.holds(today) else " (dated in the future)" if record.is_to_come(today) else " (expired)"
     yield f"  {record.address} {record.version}{platform}"
     if notes := _letters(record.address):
-        yield f"    read it letter by letter: {'; '.join(notes)}"
+        yield f"    check for lookalike characters: {'; '.join(notes)}"
     for hash_ in sorted(record.hashes):
         yield f"    {hash_}"
     yield f"    {record.verdict}; by {record.by} on {record.at:%Y-%m-%d}, until {record.ends}{validity}: {record.reason}"
@@ -70,9 +70,9 @@ def _written(signed: Signed, to_sign: ToSign) -> Iterator[str]:
         f", signer {to_sign.signer}" if to_sign.signer else ""
     )
     yield f"{signed.signature}: signed by {signed.read.key.fingerprint}"
-    yield "commit both; the signature counts where the base's policy names this key:"
+    yield "Commit both files. To trust the signature, the policy in the base revision must list this key:"
     yield f'  signing_key "{signed.read.key.fingerprint}" {{'
     yield '    scheme    = "sshsig"'
-    yield f'    owner     = "{to_sign.signer or "whose key it is"}"'
+    yield f'    owner     = "{to_sign.signer or "name of the key owner"}"'
     yield '    providers = ["*/*/*"]'
     yield "  }"

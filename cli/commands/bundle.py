@@ -40,8 +40,8 @@ def bundle(
     signature_path = Path(f"{output}{SUFFIX}")
     if sign_key is None and signature_path.exists():
         raise InputError(
-            f"{signature_path} is there, and would be a signature of other evidence",
-            hint="sign the new evidence with --sign-key, or remove it",
+            f"{signature_path} already exists and would not match the new bundle",
+            hint="sign the new bundle with `--sign-key`, or delete the old signature",
         )
     options = options_here(given, paths, recursive=recursive)
     runtime = process_runtime(options, paths, recursive=recursive)
@@ -53,22 +53,22 @@ def bundle(
     tell_left_out(loaded.left_out)
     readable = [file for file in loaded.files if file.lock_file is not None]
     if not readable:
-        raise InputError("there is no lock file that can be read, so there is no evidence", hint="name one")
+        raise InputError("no readable lock file to bundle", hint="pass the path of a lock file")
     result = run_audits(loaded.files, options, runtime)
     data = made_bundle(recorder, readable, options.platforms, runtime, tool=__version__)
     if sign_key is not None:
         text, signed = sign(data, key=sign_key, namespace=NAMESPACE, environ=runtime.environ, on_terminal=on_terminal())
     write_named_file(Path(output), data, what="the evidence")
     if sign_key is not None:
-        write_named_file(signature_path, text.encode("ascii"), what="its signature")
+        write_named_file(signature_path, text.encode("ascii"), what="the bundle signature")
     releases = {
         (provider.address, provider.entry.version) for review in result.reviews for provider in review.providers
     }
     summary = f"{counted(len(releases), 'release')} for {counted(len(readable), 'lock file')}"
     lines = [f"{output}: evidence of {summary}, sha256 {hashlib.sha256(data).hexdigest()}"]
-    lines.append(f"the audit itself: exit code {int(result.exit_code)}, {in_words(result.exit_code)}")
+    lines.append(f"audit result: exit code {int(result.exit_code)}, {in_words(result.exit_code)}")
     if sign_key is None:
-        lines.append(f"it is not signed: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {output}")
+        lines.append(f"the bundle is not signed. To sign it, run: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {output}")
     else:
         lines.append(f"{signature_path}: signed by {signed.key.fingerprint}")
     out(shown(lines))

@@ -35,7 +35,7 @@ def _cache(folder: Path, key_file: Path, *, everything: bool, packages: bool) ->
     remaining = kept_packages(folder).files * (everything or packages) + metadata_files * everything
     if remaining:
         complain(
-            f"{remaining} file{'s'[: remaining != 1]} could not be removed", hint=f"look at who may write to {folder}"
+            f"{remaining} file{'s'[: remaining != 1]} could not be removed", hint=f"check the permissions of {folder}"
         )
     return 2 if remaining else 0
 
@@ -43,9 +43,9 @@ def _cache(folder: Path, key_file: Path, *, everything: bool, packages: bool) ->
 def _lines(folder: Path, key_file: Path) -> Iterator[str]:
     yield f"{folder}"
     yield f"  packages  {_amount(kept_packages(folder))}"
-    yield f"  facts     {_amount(kept_facts(folder))}"
+    yield f"  metadata  {_amount(kept_facts(folder))}"
     yield f"  releases  {_amount(kept_releases(folder))}"
-    yield f"The key that seals them is {key_file}." if key_file.exists() else "There is no key yet that seals them."
+    yield f"Cache authentication key: {key_file}" if key_file.exists() else "Cache authentication key: not created yet"
 
 
 def _amount(kept: Kept) -> str:

@@ -58,7 +58,7 @@ def check(
     if explain is not None:
         _check_explainable(explain, form, with_modules=with_modules)
     if journals and not verbose and explain is None:
-        raise InputError("--journal is told of with --verbose or --explain alone", hint="add -v")
+        raise InputError("`--journal` requires `--verbose` or `--explain`", hint="add `-v`")
     journal = journaled(journals)
     runtime = process_runtime(options, paths, recursive=recursive)
     _, options, runtime = with_evidence(given, options, runtime, with_modules=with_modules)
@@ -175,7 +175,7 @@ def _explained(result: RunResult, text: str, form: str, kept: Sequence[Rerelease
     lines_by_path: dict[str, list[str]] = {}
     for file in result.files:
         if file.review is not None and file.review.lock_file.entry(address) is not None:
-            policy_line = f"  Held against: {standards_line(file.review.standards)}"
+            policy_line = f"  Policy: {standards_line(file.review.standards)}"
             matching = [
                 rerelease
                 for rerelease in kept
@@ -201,8 +201,8 @@ def _check_explainable(text: str, form: str, *, with_modules: bool) -> None:
         ProviderAddress.parse(text)
     elif not with_modules or form == "json":
         raise InputError(
-            f"“{text}” is a module, and those are explained with --modules, as text",
-            hint="the JSON report has all of every call",
+            f"explaining the module “{text}” requires `--modules` and text output",
+            hint="use `--modules --format text`, or omit `--explain` to get every module call in the JSON report",
         )
 
 
@@ -212,8 +212,8 @@ def _explained_module(result: RunResult, key: str) -> str:
     lines = list(explained_calls(() if result.modules is None else result.modules.listings, key))
     if not lines:
         raise InputError(
-            f"no configuration here calls a module “{key}”",
-            hint="the name begins with those of the calls that lead there, as in module.network.subnets",
+            f"no module call named “{key}” was found",
+            hint="for a nested module, include its parent calls, for example `module.network.subnets`",
         )
     return shown(lines)
 
@@ -228,8 +228,8 @@ def _meant(result: RunResult, text: str) -> ProviderAddress:
     if len(matches) == 1:
         return matches[0]
     if matches:
-        raise InputError(f"“{text}” may be {' or '.join(map(str, matches))}", hint="write the whole address")
+        raise InputError(f"“{text}” is ambiguous: {' or '.join(map(str, matches))}", hint="use the full address")
     listed = ", ".join(map(str, locked))
     raise InputError(
-        f"no lock file here has {full}", hint=f"it has {listed}" if locked else "it locks no provider at all"
+        f"{full} is not in any lock file", hint=f"choose one of {listed}" if locked else "no providers are locked"
     )

@@ -38,15 +38,15 @@ def hash_package(path: str) -> ExitCode:
     except ArchiveError as error:
         complain(f"{path}: {error.message}", hint=error.hint)
     except (OSError, ValueError) as error:
-        reason = error.strerror if isinstance(error, OSError) else "it is not a path"
-        complain(f"{path} cannot be read: {reason}", hint="name a provider's zip archive, or the folder it unpacks to")
+        reason = error.strerror if isinstance(error, OSError) else "invalid path"
+        complain(f"cannot read {path}: {reason}", hint="pass a provider zip archive or an unpacked package directory")
     return ExitCode.UNUSABLE_INPUT
 
 
 def _hash_archive(path: str) -> ExitCode:
     with OpenFile(Path(path), follow=True) as file:
         if not file.regular:
-            raise ArchiveError("it is neither a regular file nor a folder", code=ArchiveFault.NOT_A_FILE)
+            raise ArchiveError("not a regular file or directory", code=ArchiveFault.NOT_A_FILE)
         # Hash and inspect one private copy, in case the file is modified concurrently.
         copied = file.copied(Path(tempfile.gettempdir()), None, lambda: False)
     with copied:
@@ -62,6 +62,6 @@ def _h1_lines(facts: ArchiveFacts) -> Iterator[str]:
     """Yield the directory `h1`, which `init` records, then the archive `h1` if it differs."""
     if facts.h1_directory is not None:
         differs = facts.h1_archive not in {None, facts.h1_directory}
-        yield f"{facts.h1_directory}{'  of the directory, which the clients record' if differs else ''}"
+        yield f"{facts.h1_directory}{'  unpacked directory (recorded by `init`)' if differs else ''}"
     if facts.h1_archive is not None and facts.h1_archive != facts.h1_directory:
-        yield f"{facts.h1_archive}  of the archive's entries"
+        yield f"{facts.h1_archive}  archive entries"

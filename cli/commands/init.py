@@ -47,7 +47,7 @@ def init(paths: tuple[str, ...], given: GivenOptions, *, write: bool) -> int:
         out(shown(proposed.decode().splitlines()))
     else:
         save_own_file(target, proposed, expected=None)
-        out(shown([f"{target}: written; read it before you commit it"]))
+        out(shown([f"{target}: written. Review it before you commit it."]))
     return int(result.exit_code)
 
 
@@ -70,13 +70,13 @@ def _target(lock_files: Iterable[LockFile], finder: StandardsFinder) -> Path:
         existing = find_policy(lock_file, root=root, option=None, environ={}, directory=finder.directory)
         if existing is not None:
             raise InputError(
-                f"there is a policy already that counts for {file.path}: {existing.path}",
-                hint="leave --write out to see the proposal, and take over from it what you want",
+                f"a policy already applies to {file.path}: {existing.path}",
+                hint="omit `--write` to print the proposed policy, then copy the parts you need",
             )
         directories.add(lock_file.parent.resolve() if root is None else root)
     if len(directories) > 1:
         raise InputError(
-            "the lock files lie in different repositories or folders, which no single policy can be found from",
-            hint="name those of one repository, or leave --write out",
+            "cannot write one policy for lock files in different repositories or directories",
+            hint="pass lock files from a single repository, or omit `--write`",
         )
     return directories.pop() / POLICY_FILE_NAME

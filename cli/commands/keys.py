@@ -66,7 +66,7 @@ def _armor(uses: Iterable[KeyUse], fingerprint: str) -> str:
         if use.key.fingerprint == fingerprint:
             return shown(use.key.armor.splitlines())
     raise InputError(
-        f"no source offers the key {fingerprint}", hint="lockwarden keys without --armor lists those that were offered"
+        f"no source returned the key {fingerprint}", hint="run `lockwarden keys` to list the available keys"
     )
 
 
@@ -80,7 +80,7 @@ def _text(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyUse]) ->
     yield from other_lines(others)
     if not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
         yield from ("",) if others else ()
-        yield "No key was seen: only origin registries have any of GPG; add --source direct"
+        yield "No GPG keys found: only origin registries publish them. Add `--source direct`."
         yield from ("", *standards_lines(result))
         return
     yield from _keyless(audits)
@@ -93,7 +93,7 @@ def _keyless(audits: Iterable[Audit]) -> Iterator[str]:
     for audit in audits:
         name = f"{audit.address} {audit.version}"
         if audit.origin is None:
-            groups["No key", "the configured sources for it have none", ""].append(name)
+            groups["No key", "its configured sources do not publish keys", ""].append(name)
         for result in audit.source_answers:
             if result.source.is_origin and not result.keys:
                 reason, responded = why_no_key(result), result.outcome is Outcome.ANSWERED

@@ -87,7 +87,7 @@ def _print_unmatched_mirrors(file: LockedFile) -> None:
     if addresses:
         complain(
             f"{file.result.path}: refusing to lock mirror packages that match no locked hash: {', '.join(addresses)}",
-            hint="If you have verified the packages, run again with --accept-unmatched-mirror.",
+            hint="if you have verified the packages, run again with `--accept-unmatched-mirror`",
         )
 
 
@@ -118,8 +118,8 @@ def _made_of(provider: ProviderReview) -> str:
     old = provider.entry.moved_from
     if old is None:
         return ""
-    warning = "; init -lockfile=readonly fails until init has removed that one"
-    return f", as OpenTofu takes the entry for {old}{'' if provider.entry.beside_old else warning}"
+    warning = ". `init -lockfile=readonly` fails until `init` has removed the old entry"
+    return f", migrated for OpenTofu from {old}{'' if provider.entry.beside_old else warning}"
 
 
 def _beyond_first(review: Review, provider: ProviderReview, added: Iterable[Hash]) -> Iterator[str]:
@@ -128,4 +128,4 @@ def _beyond_first(review: Review, provider: ProviderReview, added: Iterable[Hash
     beyond = beyond_first(provider.audit, added, settings=review.settings, platforms=review.platforms)
     if beyond is not None:
         count = counted(len(beyond.hashes), "hash", "hashes")
-        yield f"    · {count} of these come from other methods; init takes {beyond.method} and records its alone"
+        yield f"    · {count} from other installation methods (`init` records only those from {beyond.method})"

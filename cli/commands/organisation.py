@@ -115,8 +115,8 @@ def _policy(options: AuditOptions, runtime: Runtime, directory: Path) -> FoundPo
     path = named_from(directory, text)
     if runtime.reach.entered(path, directory) is not None:
         raise InputError(
-            f"{chosen_by}: {text} lies in the working tree of a repository that is looked at, and others may change it",
-            hint="keep the organisation's policy outside of the clones",
+            f"{chosen_by}: {text} is inside an audited repository, where contributors could modify it",
+            hint="move the organisation policy outside the clones",
         )
     policy = read_named(path, text, chosen_by, in_reach=False)
     if policy is None:

@@ -22,7 +22,7 @@ from lockwarden.core.system.environment import cache_folder, clock, state_folder
 from lockwarden.core.values.errors import ArchiveError, InputError, InvalidHashError
 from lockwarden.core.values.hashes import ZH, Hash
 
-_HINT = "name a provider's zip archive, or the zh: of a package that “lockwarden” has kept"
+_HINT = "pass a provider zip archive or the `zh:` hash of a cached package"
 
 
 class _Pair(Struct, frozen=True):
@@ -56,7 +56,7 @@ async def _one(name: str, store: PackageStore) -> LookedInto:
             zh = Hash.parse(name)
             cached = await store.read(zh, lambda file, stop: look_into(file, zh, name, stop))
             if cached is None:
-                raise InputError(f"{name} is not among the packages that are kept", hint=_HINT)
+                raise InputError(f"{name} is not in the package cache", hint=_HINT)
             return cached
         return look_into_path(Path(name), name)
     except InvalidHashError as error:
@@ -64,15 +64,15 @@ async def _one(name: str, store: PackageStore) -> LookedInto:
     except ArchiveError as error:
         raise InputError(f"{name}: {error.message}", hint=error.hint or _HINT) from error
     except (OSError, ValueError) as error:
-        reason = error.strerror if isinstance(error, OSError) else "it is not a path"
-        raise InputError(f"{name} cannot be read: {reason}", hint=_HINT) from error
+        reason = error.strerror if isinstance(error, OSError) else "invalid path"
+        raise InputError(f"cannot read {name}: {reason}", hint=_HINT) from error
 
 
 def _lines(pair: _Pair, diff: PackageDiff) -> Iterator[str]:
     yield pair.relation.label
     for sign, package in (("-", pair.before), ("+", pair.after)):
         yield f"  {sign} {package.zh}, {package.size} bytes"
-        yield f"    {package.facts.h1_directory or 'no h1 can be claimed for it'}"
+        yield f"    {package.facts.h1_directory or 'h1 cannot be computed reliably'}"
         for anomaly in package.facts.oddities:
             yield f"    ▲ {anomaly.message}"
     yield from package_lines(diff)

@@ -141,7 +141,7 @@ def _names(conflict: ConflictedLockFile) -> list[str]:
 
 
 def _resolve(file: _File, reviews: Sequence[Review], choices: Choices, options: AuditOptions, runtime: Runtime) -> None:
-    assert file.conflict is not None  # noqa: S101 - or there is nothing to resolve
+    assert file.conflict is not None  # noqa: S101 - checked by the caller
     for problem in reviews[0].standards.problems:
         complain(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
     try:
@@ -151,7 +151,7 @@ def _resolve(file: _File, reviews: Sequence[Review], choices: Choices, options: 
 
 
 def _write(file: _File) -> None:
-    assert file.made is not None  # noqa: S101 - or there is nothing to write
+    assert file.made is not None  # noqa: S101 - checked by the caller
     try:
         save_resolved(file.made)
     except LockwardenError as error:
@@ -171,15 +171,15 @@ def _lines(files: Iterable[_File], *, write: bool) -> Iterator[str]:
         if number:
             yield ""
         if file.made is None:
-            yield f"{file.path}: {'it cannot be resolved' if file.problems else 'nothing to resolve in it'}"
+            yield f"{file.path}: {'cannot be resolved' if file.problems else 'nothing to resolve'}"
             continue
         yield from resolution_lines(file.made)
         if file.written:
             yield ""
-            yield f"{file.path}: written; git add marks it as resolved"
+            yield f"{file.path}: written. Run `git add` to mark it as resolved."
         elif not write and file.made.after is not None:
             yield ""
-            yield "Nothing was written; --write does that"
+            yield "Nothing was written. Run again with `--write` to apply the changes."
 
 
 def _json(files: Iterable[_File], result: RunResult, code: ExitCode) -> str:

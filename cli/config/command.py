@@ -122,7 +122,7 @@ async def _registry(runner: AuditRunner, mirror: OciMirror) -> AskedRegistry:
     except SourceError as error:
         return AskedRegistry(template=template, offered=False, answered=False, detail=error.message, hint=error.hint)
     names = tuple(f"{repository.domain}/{repository.path}" for repository in repositories)
-    summary = "1 repository that fits" if len(names) == 1 else f"{len(names)} repositories that fit"
+    summary = "1 matching repository" if len(names) == 1 else f"{len(names)} matching repositories"
     detail = f"the registry has {summary}"
     return AskedRegistry(template=template, offered=True, answered=True, detail=detail, repositories=names)
 

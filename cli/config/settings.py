@@ -9,42 +9,42 @@ from lockwarden.cli.shared.user_settings import settings_here
 from lockwarden.core.system.environment import settings_file
 
 DEFAULT: Final = """\
-# The settings of Lockwarden, in TOML. What stands here is what counts without them.
-# They are read from your own folder alone, and never from a repository that is under review.
+# Lockwarden settings (TOML). Uncomment a line to change it.
+# Settings are read from your user configuration directory, never from the repository under review.
 
-# auto takes what fits the terminal's background; dark, light, ansi-dark, ansi-light, or another theme of the palette.
-# --theme and LOCKWARDEN_THEME come first; without all three, the theme that you chose last counts.
+# TUI theme: auto (match the terminal), dark, light, ansi-dark, ansi-light, or any theme in the command palette.
+# --theme and LOCKWARDEN_THEME take precedence. If none is set, the theme you last chose is used.
 # theme = "auto"
 
-# Which characters frames and signs are made of: auto, unicode, ascii.
+# Character set for borders and symbols: auto, unicode, ascii.
 # signs = "auto"
 
-# Colours of what is printed: auto, always, never. --color comes first.
+# Coloured output: auto, always, never. --color takes precedence.
 # color = "auto"
 
-# What opens a lock file, with its options. Without it: VISUAL, else EDITOR.
+# Editor command, including arguments. Default: $VISUAL, then $EDITOR.
 # editor = ""
 
-# Where to ask, as --source says it; folders are relative to this file. Without it: what your CLI configuration says.
-# Reports say that the sources, or the platforms, are those of your settings.
+# Sources to query, in --source syntax. Paths are relative to this file. Default: from your CLI configuration.
+# Reports include a note when sources or platforms come from this file.
 # sources = ["direct", "https://mirror.example.com/"]
 
-# Whose packages are looked at, as --platform says it.
+# Platforms to check, in --platform syntax.
 # platforms = ["auto"]
 
-# The columns of the table of hashes beside verdict, hash and decision.
+# Columns to show in the hash table, in addition to verdict, hash and decision.
 # columns = ["platform", "signed-by", "registry", "local"]
 
-# The keys, with commas between several.
+# Key bindings. Separate multiple keys with commas.
 # [keys]
 """
 _SCREENS: Final = {
-    "review": "The review",
-    "keys": "The signing keys",
-    "sources": "The sources",
-    "modules": "The modules",
-    "resolving": "A lock file in conflict",
-    "files": "The list of lock files",
+    "review": "Review",
+    "keys": "Signing keys",
+    "sources": "Sources",
+    "modules": "Modules",
+    "resolving": "Merge conflicts",
+    "files": "Lock files",
 }
 
 

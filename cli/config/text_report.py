@@ -60,12 +60,12 @@ def text_lines(report: ConfigReport) -> Iterator[str]:
             yield f"  {line.name}: {line.value}{location}"
             yield from (f"    → {line.hint}",) if line.hint else ()
     if report.providers:
-        yield from ("", "Who serves")
+        yield from ("", "Installation methods by provider")
     for provider in report.providers:
         yield f"  {provider.address}"
         yield from (f"    {line}" for line in _provider(provider))
     if report.registries:
-        yield from ("", "Repositories that fit")
+        yield from ("", "Matching repositories")
     for registry in report.registries:
         yield from _registry(registry)
 
@@ -76,11 +76,11 @@ def _title(section: str) -> str:
 
 def _provider(provider: ServedProvider) -> Iterator[str]:
     if provider.override is not None:
-        yield f"! dev_overrides: {provider.override.value}, whatever the lock file says  [{provider.override.origin}]"
+        yield f"! dev_overrides: {provider.override.value}, bypasses the lock file  [{provider.override.origin}]"
     for method in provider.methods:
-        yield f"✓ {method.words}" if method.serves else f"· not asked: {method.words}"
+        yield f"✓ {method.words}" if method.serves else f"· not used: {method.words}"
     if not provider.served:
-        yield "✗ no method serves it, so no client can install it here"
+        yield "✗ no installation method matches, so `init` cannot install this provider"
 
 
 def _registry(registry: AskedRegistry) -> Iterator[str]:
@@ -89,4 +89,4 @@ def _registry(registry: AskedRegistry) -> Iterator[str]:
     yield from (f"    → {registry.hint}",) if registry.hint else ()
     yield from (f"      {name}" for name in registry.repositories[:_REPOSITORIES_SHOWN])
     if len(registry.repositories) > _REPOSITORIES_SHOWN:
-        yield f"      and {len(registry.repositories) - _REPOSITORIES_SHOWN} more, which --format json has"
+        yield f"      and {len(registry.repositories) - _REPOSITORIES_SHOWN} more (see `--format json`)"

@@ -21,14 +21,17 @@ from lockwarden.cli.shared.options import (
 
 
 @click.command()
-@click.argument("places", metavar="LIST|FOLDER|PATTERN...", nargs=-1, required=True, type=click.Path())
+@click.argument("places", metavar="LIST|DIR|PATTERN...", nargs=-1, required=True, type=click.Path())
 @click.option(
-    "--clones", metavar="FOLDER", type=click.Path(), help="Where names in lists start. Default: their folder."
+    "--clones",
+    metavar="DIR",
+    type=click.Path(),
+    help="Base directory for the repositories in a list file. Default: the list file's directory.",
 )
 @click.option(
     "--standards-at",
     metavar="REV",
-    help="The revision of each repository at which its own policy and approvals count. Default: HEAD.",
+    help="Git revision from which to read each repository's policy and approvals. Default: HEAD.",
 )
 @organisation_policy_option
 @audit_options
@@ -71,8 +74,10 @@ def organisation(
 @recursive_option
 @change_options
 @audit_options
-@click.option("-o", "--output", required=True, metavar="FILE", type=click.Path(), help="The file to write.")
-@click.option("--sign-key", metavar="KEY", type=click.Path(), help="Sign it with this SSH key, into FILE.sig.")
+@click.option("-o", "--output", required=True, metavar="FILE", type=click.Path(), help="Write the bundle to this file.")
+@click.option(
+    "--sign-key", metavar="KEY", type=click.Path(), help="Sign the bundle with this SSH key and write FILE.sig."
+)
 def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str | None, **given: object) -> int:
     """Save audit evidence for use without a network.
 
@@ -91,7 +96,7 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
 @policy_option
 @source_options
 @format_option
-@click.option("--armor", metavar="FINGERPRINT", help="Write this key alone, as its registry offers it.")
+@click.option("--armor", metavar="FINGERPRINT", help="Export this key in ASCII armor, as published by its registry.")
 def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, **given: object) -> int:
     """Show the signing keys and which hashes they cover."""
     from lockwarden.cli.commands.keys import keys
@@ -108,7 +113,7 @@ def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, 
     "hosts",
     multiple=True,
     metavar="HOST",
-    help="Origin registries to compare: two, or one to compare each provider's own with. Default: "
+    help="Origin registry to compare. Pass two, or one to compare with each provider's own registry. Default: "
     "registry.opentofu.org and registry.terraform.io.",
 )
 @registry_options

@@ -48,12 +48,12 @@ class _Check(click.Command):
 @evidence_options
 @report_options
 @click.option("-v", "--verbose", is_flag=True, help="Show every hash as a table.")
-@click.option("--explain", metavar="ADDRESS", help="Print the whole reasoning about this provider, or module.NAME.")
+@click.option("--explain", metavar="ADDRESS", help="Show the evidence for one provider, or for module.NAME.")
 @click.option(
     "--modules",
     "with_modules",
     is_flag=True,
-    help="Check the configurations' modules, too: what their sources mean today, beside the module lock.",
+    help="Also resolve module sources and compare them with the module lock.",
 )
 @click.option(
     "--journal",
@@ -61,8 +61,8 @@ class _Check(click.Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="With -v or --explain, tell also what this journal of “lockwarden registry backfill” has seen of packages "
-    "that nothing vouches for now. May be given several times.",
+    help="With `-v` or `--explain`, look up unconfirmed hashes in this `lockwarden registry backfill` journal. "
+    "Repeatable.",
 )
 def check(
     paths: tuple[str, ...],

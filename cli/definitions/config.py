@@ -12,7 +12,7 @@ from lockwarden.cli.shared.options import format_option, host_options
 
 @click.command()
 @click.argument("addresses", metavar="[ADDRESS]...", nargs=-1)
-@click.option("--ask", is_flag=True, help="Ask the registries of OCI mirrors which repositories they have.")
+@click.option("--ask", is_flag=True, help="Query OCI mirrors for their lists of repositories.")
 @click.option(
     "--client",
     type=click.Choice(("opentofu", "terraform")),
@@ -40,7 +40,7 @@ def config(
 
 
 @click.command()
-@click.option("--path", is_flag=True, help="Print where your settings are instead, and check them.")
+@click.option("--path", is_flag=True, help="Print the path of your settings file and validate it.")
 def settings(path: bool) -> int:
     """Print a template for Lockwarden's settings file.
 
@@ -56,7 +56,7 @@ def settings(path: bool) -> int:
 @click.argument("shell", type=click.Choice(SHELLS))
 @click.pass_context
 def completion(ctx: click.Context, shell: str) -> int:
-    """Print the completion script of a shell.
+    """Print a shell completion script.
 
     \b
     bash  eval "$(lockwarden completion bash)" in ~/.bashrc

@@ -9,13 +9,13 @@ from lockwarden.cli.shared.options import format_option, host_options
 
 @click.command()
 @click.argument("paths", metavar="[DIR|module.NAME]...", nargs=-1, type=click.Path())
-@click.option("--resolve", is_flag=True, help="Ask what sources in OCI registries, in git and at URLs mean today.")
-@click.option("--lock", is_flag=True, help="Add the sources that it lacks to .lockwarden/modules.hcl; asks, too.")
-@click.option("--compare", is_flag=True, help="Hold what is installed against the package of its source; asks, too.")
-@click.option("--diff", is_flag=True, help="Show what is new in packages of sources that moved, by file; asks, too.")
-@click.option("--pin", is_flag=True, help="Show the sources pinned to what they mean today; asks, too.")
-@click.option("--write", is_flag=True, help="With --pin: write it into the files of the configuration.")
-@click.option("--base", metavar="REV", help="Hold them against the module lock of this git revision.")
+@click.option("--resolve", is_flag=True, help="Resolve OCI, Git and URL sources to their current digest or commit.")
+@click.option("--lock", is_flag=True, help="Add missing sources to .lockwarden/modules.hcl.")
+@click.option("--compare", is_flag=True, help="Compare installed modules with their upstream packages.")
+@click.option("--diff", is_flag=True, help="Show which files changed in sources that no longer match the module lock.")
+@click.option("--pin", is_flag=True, help="Show a diff that pins each source to its current digest or commit.")
+@click.option("--write", is_flag=True, help="With `--pin`, apply the diff to the configuration files.")
+@click.option("--base", metavar="REV", help="Use the module lock from this Git revision.")
 @host_options
 @format_option
 def modules(
@@ -48,7 +48,7 @@ def modules(
 @click.command()
 @click.argument("source", metavar="SOURCE")
 @click.argument("folder", metavar="DIR", type=click.Path())
-@click.option("--no-cache", is_flag=True, help="Neither use nor keep packages in the user's cache.")
+@click.option("--no-cache", is_flag=True, help="Do not read or write the package cache.")
 @host_options
 def get(source: str, folder: str, **given: object) -> int:
     """Download a module package from an OCI registry.

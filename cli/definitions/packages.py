@@ -35,8 +35,8 @@ def package_diff(before: str, after: str, form: str) -> int:
 
 
 @click.command()
-@click.option("--clear", is_flag=True, help="Remove everything that is kept.")
-@click.option("--clear-packages", is_flag=True, help="Remove the packages and keep what is known of them.")
+@click.option("--clear", is_flag=True, help="Delete all cached data.")
+@click.option("--clear-packages", is_flag=True, help="Delete cached packages but keep their hashes and metadata.")
 def cache(clear: bool, clear_packages: bool) -> int:
     """Show or clear the package cache.
 

@@ -17,40 +17,43 @@ _BACKFILL: Final = (
         "--step",
         multiple=True,
         type=click.Choice(("plan", "run", "apply")),
-        help="Do this step alone: plan counts without a network, run fetches and hashes into the journal, apply writes"
-        " what the journal has into the files. May be given several times. Default: all.",
+        help="Run only this step: plan (count the work offline), run (download packages and record hashes in the "
+        "journal) or apply (update the metadata files). Repeatable. Default: all.",
     ),
     click.option(
         "--journal",
         multiple=True,
         metavar="FILE",
         type=click.Path(),
-        help="The journal. Several count together, and a run adds to the first. Default: lockwarden-backfill.jsonl.",
+        help="Journal file. If repeated, all are read and new results go to the first. Default: "
+        "lockwarden-backfill.jsonl.",
     ),
-    click.option("--dry-run", is_flag=True, help="Count packages, bytes, hosts and files; ask and write nothing."),
-    click.option("--shard", default="1/1", metavar="N/OF", help="Do one of several equal parts, such as 2/4."),
+    click.option(
+        "--dry-run", is_flag=True, help="Count packages, bytes, hosts and files without downloading or writing."
+    ),
+    click.option("--shard", default="1/1", metavar="N/OF", help="Process one shard of the work, such as 2/4."),
     click.option(
         "--reopen",
         multiple=True,
         type=click.Choice(_FINAL_STATES),
-        help="Look again at packages that ended so before. May be given several times.",
+        help="Retry packages that have this state in the journal. Repeatable.",
     ),
     click.option(
         "--host",
         multiple=True,
         metavar="HOST",
-        help="Ask these hosts alone, also behind redirects. May be given several times. Default: any.",
+        help="Connect only to this host, including for redirects. Repeatable. Default: any host.",
     ),
-    click.option("--max-packages", type=click.IntRange(min=1), metavar="N", help="End after so many packages."),
-    click.option("--max-bytes", metavar="SIZE", help="End after so many bytes, such as 20GB."),
-    click.option("--max-seconds", type=float, metavar="SECONDS", help="Begin nothing new after so long."),
+    click.option("--max-packages", type=click.IntRange(min=1), metavar="N", help="Stop after N packages."),
+    click.option("--max-bytes", metavar="SIZE", help="Stop after downloading this much, such as 20GB."),
+    click.option("--max-seconds", type=float, metavar="SECONDS", help="Start no new downloads after this time."),
     click.option(
         "--host-requests",
         type=int,
         default=8,
         show_default=True,
         metavar="N",
-        help="Requests at the same time to one host, over all workers together.",
+        help="Maximum concurrent requests per host, across all workers.",
     ),
     click.option(
         "--host-starts",
@@ -58,7 +61,7 @@ _BACKFILL: Final = (
         default=5.0,
         show_default=True,
         metavar="N",
-        help="New requests a second to one host, over all workers together.",
+        help="Maximum new requests per second per host, across all workers.",
     ),
     click.option(
         "--jobs",
@@ -66,7 +69,7 @@ _BACKFILL: Final = (
         default=16,
         show_default=True,
         metavar="N",
-        help="Packages at the same time in one process, whatever their hosts.",
+        help="Maximum concurrent packages per process.",
     ),
     click.option("--max-package-size", metavar="SIZE", help="Mark larger packages as too large. Default: 4 GiB."),
     click.option(
@@ -74,9 +77,13 @@ _BACKFILL: Final = (
         type=click.Choice(("minimal", "canonical")),
         default="minimal",
         show_default=True,
-        help="Which targets of a file get the keys where it lacks them: those that are filled, or all.",
+        help="Add missing JSON keys only to updated targets (minimal) or to every target in the file (canonical).",
     ),
-    click.option("--whole-versions", is_flag=True, help="Write only what makes a version complete."),
+    click.option(
+        "--whole-versions",
+        is_flag=True,
+        help="Update a version only if all of its platforms will then have an h1 hash and a size.",
+    ),
     *CLUSTER,
 )
 
@@ -86,11 +93,25 @@ _AUDIT: Final = (
         "--sample",
         type=click.IntRange(min=1),
         metavar="N",
-        help="Fetch and hash N of the filled packages again. Without it, nobody is asked.",
+        help="Download N random packages and verify their recorded hashes. Default: none.",
     ),
-    click.option("--seed", metavar="S", help="The same seed draws the same packages. Default: a new one, printed."),
-    click.option("--host-requests", type=int, default=8, show_default=True, metavar="N", help="As for backfill."),
-    click.option("--host-starts", type=float, default=5.0, show_default=True, metavar="N", help="As for backfill."),
+    click.option("--seed", metavar="S", help="Seed for a repeatable `--sample`. Default: random, shown in the report."),
+    click.option(
+        "--host-requests",
+        type=int,
+        default=8,
+        show_default=True,
+        metavar="N",
+        help="Maximum concurrent requests per host.",
+    ),
+    click.option(
+        "--host-starts",
+        type=float,
+        default=5.0,
+        show_default=True,
+        metavar="N",
+        help="Maximum new requests per second per host.",
+    ),
 )
 
 

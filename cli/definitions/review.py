@@ -35,10 +35,9 @@ class _Review(click.Command):
     multiple=True,
     metavar="FILE",
     type=click.Path(),
-    help="With everything about a hash that nothing vouches for, tell also what this journal of “lockwarden registry "
-    "backfill” has seen of its package. May be given several times.",
+    help="Look up unconfirmed hashes in this `lockwarden registry backfill` journal. Repeatable.",
 )
-@click.option("--read-only", is_flag=True, help="Write nothing, whatever is decided.")
+@click.option("--read-only", is_flag=True, help="Open the TUI with saving disabled.")
 @click.option("--in-browser", is_flag=True, hidden=True)
 def review_(
     paths: tuple[str, ...],
@@ -57,10 +56,10 @@ def review_(
 
 
 @click.command(context_settings={"ignore_unknown_options": True})
-@click.argument("words", nargs=-1, type=click.UNPROCESSED, metavar="[OPTIONS OF THE REVIEW] [PATH]...")
-@click.option("--port", type=click.IntRange(0, 65535), default=0, help="Where to listen. Default: any free port.")
-@click.option("--write", is_flag=True, help="Let the review write what is decided.")
-@click.option("--demo", "of_demo", is_flag=True, help="Show the built-in provider world.")
+@click.argument("words", nargs=-1, type=click.UNPROCESSED, metavar="[REVIEW OPTIONS] [PATH]...")
+@click.option("--port", type=click.IntRange(0, 65535), default=0, help="Port to listen on. Default: any free port.")
+@click.option("--write", is_flag=True, help="Allow saving changes.")
+@click.option("--demo", "of_demo", is_flag=True, help="Serve the demo.")
 def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
     """Open the TUI in a local browser.
 
@@ -70,7 +69,7 @@ def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
     from lockwarden.cli.interactive.serve import DEMO, serve
 
     if of_demo and (words or write):
-        raise click.UsageError("the demo is shown as it is: --demo stands alone, but for --port")
+        raise click.UsageError("`--demo` can only be combined with `--port`")
     if of_demo:
         return serve(DEMO, port=port, write=True)
     review_.make_context("lockwarden", list(words))  # Report usage errors here, not in the browser.

@@ -19,8 +19,8 @@ from lockwarden.cli.shared.options import (
 @recursive_option
 @policy_option
 @audit_options
-@click.option("--dry-run", is_flag=True, help="Write nothing; say what would be written.")
-@click.option("--diff", is_flag=True, help="Show the exact difference of each lock file as well.")
+@click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
+@click.option("--diff", is_flag=True, help="Also show a diff of each lock file.")
 @click.option(
     "--accept-unmatched-mirror",
     is_flag=True,
@@ -54,10 +54,10 @@ def lock(
     "--take",
     multiple=True,
     metavar="WHICH",
-    help="The version that is taken: higher, lower, a side (ours, theirs), or ADDRESS=WHICH for one provider, there "
-    "also a version. May be given several times. Default: higher.",
+    help="Version to keep: higher, lower, ours or theirs. For one provider, use ADDRESS=WHICH or "
+    "ADDRESS=VERSION. Repeatable. Default: higher.",
 )
-@click.option("--write", is_flag=True, help="Write the resolved file; without it, the difference is shown.")
+@click.option("--write", is_flag=True, help="Write the resolved file instead of only showing the diff.")
 @policy_option
 @audit_options
 @format_option
@@ -78,7 +78,9 @@ def resolve(
 @click.command()
 @lock_file_arguments
 @audit_options
-@click.option("--write", is_flag=True, help="Write it to the repository's root, or beside the lock file.")
+@click.option(
+    "--write", is_flag=True, help="Write .lockwarden.hcl to the repository root (outside Git, next to the lock file)."
+)
 def init(paths: tuple[str, ...], write: bool, **given: object) -> int:
     """Generate a starter policy from your lock files.
 
@@ -97,11 +99,11 @@ def init(paths: tuple[str, ...], write: bool, **given: object) -> int:
     metavar="FILE",
     default="",
     shell_complete=files,
-    help="SSH key to sign with; default: git's user.signingkey.",
+    help="SSH key to sign with. Default: Git's `user.signingkey`.",
 )
-@click.option("--signer", metavar="NAME", default="", help="Who signs, as a list of allowed signers names people.")
-@click.option("--serial", metavar="N", default=1, type=click.IntRange(1, 10**15 - 1), help="Serial number, at least.")
-@click.option("-y", "--yes", is_flag=True, help="Sign without asking.")
+@click.option("--signer", metavar="NAME", default="", help="Signer identity, as listed in an SSH allowed signers file.")
+@click.option("--serial", metavar="N", default=1, type=click.IntRange(1, 10**15 - 1), help="Minimum serial number.")
+@click.option("-y", "--yes", is_flag=True, help="Sign without prompting.")
 def approve_sign(path: str, key: str, signer: str, serial: int, yes: bool) -> int:
     """Sign the approvals file with an SSH key.
 

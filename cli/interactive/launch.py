@@ -69,9 +69,9 @@ def _tell_unfinished(app: LockwardenApp) -> None:
 
     with contextlib.suppress(OSError):  # The terminal may have closed.
         if app.fault:
-            complain(f"the review ended early: {app.fault}", hint="if this is a bug, please report it")
+            complain(f"the TUI exited unexpectedly: {app.fault}", hint="if this is a bug, please report it")
         if lost := tuple(lost_decisions(app.files)):
-            complain("what was decided is not in the lock file:")
+            complain("these decisions were not saved:")
             for decision in lost:
                 complain(decision, prefix="  ")
 

@@ -62,6 +62,6 @@ class _Reading:
 
 def _refused(*_: object, **__: object) -> NoReturn:
     raise ReadOnlyError(
-        "this review is read only, so nothing was written",
-        hint=Hint("begin it without --read-only, or serve it with --write", Action.RESTART_WRITABLE),
+        "cannot save in read-only mode",
+        hint=Hint("restart without `--read-only`, or use `lockwarden serve --write`", Action.RESTART_WRITABLE),
     )

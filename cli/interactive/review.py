@@ -49,7 +49,9 @@ def review(
         from lockwarden.cli.commands.check import check
 
         code = check(tuple(paths), given, form="text", verbose=bool(journals), recursive=recursive, journals=journals)
-        complain("there is no terminal, so the review was printed", hint="“lockwarden check” does the same", prefix="")
+        complain(
+            "no terminal detected, so a report was printed instead", hint="use `lockwarden check` in scripts", prefix=""
+        )
         return code
     settings = settings_here(paths, recursive=recursive, insecure_http=given.insecure_http)
     options = options_with(settings, given)
@@ -158,8 +160,8 @@ def _each_once(paths: Sequence[str]) -> tuple[Path, ...]:
 
 def _adapted(setup: ReviewSetup, *, read_only: bool, in_browser: bool) -> ReviewSetup:
     """Disable external programs in a browser session, and writes in a read-only session."""
-    from lockwarden.cli.interactive import read_only as writing_nothing
+    from lockwarden.cli.interactive import read_only as restrictions
 
     if in_browser:
         setup = replace(setup, programs=None, look=replace(setup.look, signs=Signs.UNICODE))
-    return writing_nothing.read_only(setup) if read_only else setup
+    return restrictions.read_only(setup) if read_only else setup

@@ -163,7 +163,7 @@ class ProgramsOfThisMachine:
 
     def run(self, command: Sequence[str]) -> int:
         """Run a program in the foreground. Raises ToolError."""
-        complain("the review goes on when the editor is closed", prefix="lockwarden: ")
+        complain("waiting for your editor to close", prefix="lockwarden: ")
         with another_program_has_the_keyboard():
             return run_in_foreground(command, environment())
 
@@ -175,7 +175,7 @@ class ProgramsOfThisMachine:
         entered = self._reach.entered(command[0], Path.cwd())
         if entered is not None:
             raise ToolError(
-                f"{command[0]} lies in the working tree that is reviewed, and the change could have written it",
-                hint="name a program outside of it",
+                f"refusing to run {command[0]}: it is inside the working tree under review",
+                hint="use a program outside the repository",
             )
         return command

@@ -24,14 +24,14 @@ def serve(words: Sequence[str], *, port: int, write: bool) -> int:
     """
     if importlib.util.find_spec("textual_serve") is None:
         raise ToolError(
-            "what serves the review in a browser is not installed",
-            hint="install lockwarden with its extra “serve”: pip install './lockwarden[serve]' for a checkout",
+            "`lockwarden serve` requires the `serve` extra",
+            hint="run `pip install '.[serve]'` in your Lockwarden checkout",
         )
     with listening(port) as listener:
         from lockwarden.cli.interactive.web_server import Gate, run
 
         gate = Gate(listener.getsockname()[1])
-        complain("the review is at the address below; it counts once, and the next one follows", prefix="lockwarden: ")
+        complain("open the link below. Each link works once, then a new one is printed", prefix="lockwarden: ")
         return run(gate, listener, command=review_command(words, write=write))
 
 
@@ -52,6 +52,6 @@ def listening(port: int) -> socket.socket:
     except (OSError, OverflowError) as error:
         listener.close()
         raise InputError(
-            f"port {port} cannot be had: {error}", hint="name another one with --port, or none for any that is free"
+            f"cannot listen on port {port}: {error}", hint="choose another `--port`, or omit it to use any free port"
         ) from None
     return listener

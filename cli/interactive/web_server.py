@@ -95,7 +95,7 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
     @web.middleware
     async def check_origin(request: web.Request, handler: Handler) -> web.StreamResponse:
         if not gate.expects(request):
-            raise web.HTTPForbidden(text="this is for a page of this very server alone\n")
+            raise web.HTTPForbidden(text="Cross-origin requests are not allowed.\n")
         response = await handler(request)
         if not response.prepared:
             response.headers.update(_HEADERS)
@@ -104,7 +104,10 @@ def application(gate: Gate, command: str, *, announce: Callable[[str], None]) ->
     async def index(request: web.Request) -> web.Response:
         page = gate.enter(request.query.get("token", ""))
         if page is None:
-            raise web.HTTPForbidden(text="this address counts once; the next one is where lockwarden serve runs\n")
+            raise web.HTTPForbidden(
+                text="This link is invalid or has already been used. Open the latest link printed by `lockwarden "
+                "serve`.\n"
+            )
         announce(gate.address)
         return web.Response(
             text=_PAGE.format(page=html.escape(page), port=gate.port),
@@ -274,7 +277,7 @@ body.-closed #terminal {{ display: none; }}
 </style>
 </head>
 <body>
-<p class="over">The review is over. The next address is where lockwarden serve runs.</p>
+<p class="over">This session has ended. To start another, open the latest link printed by lockwarden serve.</p>
 <div id="terminal" class="textual-terminal" data-session-websocket-url="ws://127.0.0.1:{port}/{page}/ws"
  data-font-size="16"></div>
 <script src="/{page}/static/js/textual.js"></script>

@@ -48,7 +48,7 @@ def modules(
     """
     options = options_here(given, paths)
     if lock and options.base:
-        raise InputError("--lock and --base exclude each other", hint="what is locked is what lies here")
+        raise InputError("`--lock` cannot be combined with `--base`", hint="omit `--base` to lock the working tree")
     listings = list_modules(paths, environment())
     needs_network = resolve or lock or compare or diff
     runtime = process_runtime(options, paths) if needs_network or options.base else None
@@ -89,7 +89,7 @@ def _lock(listings: Sequence[ModuleListing], finder: StandardsFinder) -> None:
         for entry in update.added:
             complain(f"{module_lock.path}: added {redacted_source(entry.source)}", prefix="lockwarden: note: ")
         for listed, reason in update.left_out:
-            complain(f"it is not locked: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
+            complain(f"module not locked: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
 
 
 def held(listing: ModuleListing, base: str, finder: StandardsFinder) -> ModuleListing:
@@ -97,8 +97,7 @@ def held(listing: ModuleListing, base: str, finder: StandardsFinder) -> ModuleLi
     module_lock = find_lock_in(listing.path, finder, base=base)
     if module_lock.changed:
         complain(
-            f"{module_lock.path} is not that of {module_lock.at_base}, which is the one that counts",
-            prefix="lockwarden: note: ",
+            f"{module_lock.path} has changed. Using the version from {module_lock.at_base}", prefix="lockwarden: note: "
         )
     if module_lock.lock is None and not module_lock.changes:
         return listing

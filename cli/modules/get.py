@@ -43,10 +43,10 @@ def _lines(got: GotModule, folder: str) -> Iterator[str]:
     yield f"  manifest {resolved.manifest}"
     yield f"  package  {resolved.digest}, {package.size} bytes, {package.files} file{'s'[: package.files != 1]}"
     if package.h1 is not None:
-        yield f"  {package.h1}  of its files"
+        yield f"  {package.h1}  (unpacked files)"
     yield f"  credentials: {resolved.credentials}"
     yield f"  unpacked to {folder}"
     if got.subdirectory:
-        yield f"  the module lies in {os.path.join(folder, got.subdirectory)}"  # noqa: PTH118 - as it was named
+        yield f"  module directory: {os.path.join(folder, got.subdirectory)}"  # noqa: PTH118 - keep the path as typed
     if resolved.source.digest is None:
-        yield f"  the same for ever: {resolved.pinned}"
+        yield f"  pinned source: {resolved.pinned}"

@@ -35,8 +35,9 @@ def pin_modules(
     """
     if not pin or others or form == "json":
         raise InputError(
-            "--write goes with --pin, and --pin with neither --lock, --compare, --diff nor JSON",
-            hint="pin first, and lock what is pinned",
+            "`--write` requires `--pin`, and `--pin` cannot be combined with `--lock`, `--compare`, "
+            "`--diff` or JSON output",
+            hint="run `lockwarden modules --pin --write`, then `lockwarden modules --lock`",
         )
     options = options_here(given, arguments)
     addresses = tuple(filter(is_module_address, arguments))
@@ -49,7 +50,7 @@ def pin_modules(
     complain_of_problems(listings)
     pinnings = pin_calls(wanted_calls(listings, addresses))
     for listed, reason in pinnings.left_out:
-        complain(f"it is not pinned: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
+        complain(f"module not pinned: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
     write_failed = False
     for file in pinnings.files:
         if write:
@@ -68,7 +69,7 @@ def _written(pinned: PinnedFile) -> bool:
         complain(error.message, hint=error.hint)
         return False
     summary = f"{pinned.path}: written, {counted(len(pinned.calls), 'source')} pinned"
-    out(shown([summary, "  install them anew, and lock them: the module lock knows the sources as they were"]))
+    out(shown([summary, "  reinstall the modules, then run `lockwarden modules --lock` to lock the new sources"]))
     return True
 
 

@@ -95,8 +95,9 @@ def limits_of(requests: int, starts: float) -> HostLimits:
     """Validate the per-host rate limits. Raises InputError."""
     if not 1 <= requests <= _MOST_REQUESTS or not 0 < starts <= _MOST_STARTS:
         raise InputError(
-            f"--host-requests takes 1 to {_MOST_REQUESTS}, --host-starts up to {_MOST_STARTS:,}",
-            hint="leave them out for 8 requests at once to a host, and 5 new ones a second",
+            f"`--host-requests` must be from 1 to {_MOST_REQUESTS}, and `--host-starts` above 0 and at most "
+            f"{_MOST_STARTS:,}",
+            hint="omit them to allow 8 concurrent requests and 5 new requests per second per host",
         )
     return HostLimits(running=requests, starts=starts)
 
@@ -190,7 +191,7 @@ def _run(plan: Plan, options: BackfillOptions) -> ExitCode:
         )
         if journal.dropped:
             complain(
-                f"{journal.path} ended in the middle of a line, which was dropped; its package is done again",
+                f"discarded an incomplete last line in {journal.path}. That package will be processed again",
                 prefix="lockwarden: note: ",
             )
         try:
@@ -234,5 +235,5 @@ def read_size(option: str, text: str) -> int:
     except (ValueError, OverflowError):
         size = 0
     if size <= 0:
-        raise InputError(f"{option}: “{text}” is not a size", hint="such as 500MB or 20GB")
+        raise InputError(f"{option}: “{text}” is not a valid size", hint="use a value such as 500MB or 20GB")
     return size

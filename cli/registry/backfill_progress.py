@@ -25,7 +25,7 @@ def duration_in_words(seconds: float) -> str:
 def progress_line(progress: BackfillProgress) -> str:
     remaining = progress.seconds_left
     eta = "" if remaining is None else f", about {duration_in_words(remaining)} left"
-    speed = f"{progress.rate:.1f} a second, {in_bytes(int(progress.received / progress.seconds))}/s"
+    speed = f"{progress.rate:.1f} per second, {in_bytes(int(progress.received / progress.seconds))}/s"
     return f"{progress.ended:,} of {len(progress.plan.packages):,} packages, {speed}{eta}"
 
 
@@ -36,12 +36,12 @@ def backfill_progress() -> Iterator[Callable[[BackfillProgress], None]]:
         with _on_terminal() as report:
             yield report
         return
-    told = time.monotonic()
+    last_logged = time.monotonic()
 
     def log_progress(progress: BackfillProgress) -> None:
-        nonlocal told
-        if time.monotonic() - told >= _EVERY:
-            told = time.monotonic()
+        nonlocal last_logged
+        if time.monotonic() - last_logged >= _EVERY:
+            last_logged = time.monotonic()
             complain(progress_line(progress), prefix="lockwarden: ")
 
     yield log_progress

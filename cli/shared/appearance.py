@@ -39,7 +39,7 @@ def _checked(name: str, by: str, settings: UserSettings) -> str:
         return name
     if not by:
         return ""  # The remembered theme no longer exists.
-    message, hint = f"there is no theme “{reveal(name)}”", nearest(name, (AUTO, *THEME_NAMES))
+    message, hint = f"unknown theme “{reveal(name)}”", nearest(name, (AUTO, *THEME_NAMES))
     if by == SETTING:
         raise settings.fault(SETTING, message, hint=hint)
     raise InputError(f"{by}: {message}", hint=hint)

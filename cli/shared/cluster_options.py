@@ -17,7 +17,9 @@ if TYPE_CHECKING:
 def cluster_place(workers: int | None, scheduler: str | None) -> ClusterPlace | None:
     """Return the selected cluster, if any. Raises InputError if both options are set."""
     if workers is not None and scheduler is not None:
-        raise InputError("--workers and --scheduler exclude each other", hint="a scheduler has its own workers")
+        raise InputError(
+            "`--workers` cannot be combined with `--scheduler`", hint="omit `--workers` to use the scheduler's workers"
+        )
     if workers is None and scheduler is None:
         return None
     from lockwarden.core.backfill.cluster.connection import ClusterPlace

@@ -18,7 +18,7 @@ function %(complete_func)s
     set -l option (string match -r -- '^--[^=]+=' $token)
     set -l value (string replace -r -- '^--[^=]+=' "" "$token")
     for line in (env %(complete_var)s=fish_complete COMP_WORDS=(commandline -cp) COMP_CWORD=$token %(prog_name)s)
-        # Descriptions have commas, too.
+        # Descriptions can contain commas.
         set -l answer (string split -m 1 -- , $line)
         switch $answer[1]
             case dir

@@ -36,7 +36,7 @@ def files(_context: Context, _parameter: Parameter, begun: str) -> list[Completi
 def report_forms(forms: Iterable[str]) -> Offer:
     """Complete the `FORMAT:` part of `--report`."""
     candidates = tuple(f"{name}:" for name in forms)
-    return lambda _context, _parameter, begun: _beginning(candidates, begun)
+    return lambda _context, _parameter, prefix: _beginning(candidates, prefix)
 
 
 def _paths(begun: str, kind: str) -> list[CompletionItem]:

@@ -34,8 +34,8 @@ def with_evidence(
     for name, is_set in network_options:
         if is_set:
             raise InputError(
-                f"{name} and --evidence exclude each other: nobody is asked, and the evidence says what was",
-                hint="leave one of them out",
+                f"`{name}` cannot be combined with `--evidence`, which only replays the requests in the bundle",
+                hint=f"remove `{name}` or `--evidence`",
             )
     trust = EvidenceTrust(signers=given.evidence_signers, max_age=read_age(given.evidence_max_age))
     evidence = open_evidence(given.evidence, runtime, trust, directory=Path.cwd())

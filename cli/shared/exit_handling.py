@@ -51,7 +51,7 @@ def _failed(error: Exception) -> int:
         complain(expected.message, hint=expected.hint)
     elif isinstance(error, OSError):
         name = f" ({error.filename})" if error.filename else ""
-        complain(f"the operating system refused{name}: {error.strerror or error}")
+        complain(f"operating system error{name}: {error.strerror or error}")
     else:
         complain(
             f"internal error: {_place(first)}{type(first).__name__}: {first}", hint="this is a bug; please report it"
@@ -78,4 +78,4 @@ def _place(error: BaseException) -> str:
 def _usage_hint(error: click.ClickException) -> str:
     context = error.ctx if isinstance(error, click.UsageError) else None
     command = " ".join(context.command_path.split()) if context is not None else "lockwarden"
-    return f"“{command} --help” lists what there is"
+    return f"run `{command} --help` for usage"

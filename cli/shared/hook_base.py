@@ -19,5 +19,5 @@ def select_hook_base(paths: tuple[str, ...]) -> str | None:
     repository = find_repository(directory, environ)
     if repository is None or not is_head_unborn(repository.git):
         return "HEAD"
-    complain("This branch has no commits yet. Checking without a base revision.", prefix="lockwarden: note: ")
+    complain("this branch has no commits yet. Checking without a base revision", prefix="lockwarden: note: ")
     return None

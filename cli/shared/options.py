@@ -21,14 +21,13 @@ _INSECURE: Final = click.option(
     "--insecure-http",
     multiple=True,
     metavar="HOST",
-    help="Allow plain HTTP to this host, where anyone on the way can change what it says. May be given several times.",
+    help="Allow plain HTTP to this host. Responses could be tampered with in transit. Repeatable.",
 )
 _TOKEN_HOST: Final = click.option(
     "--token-host",
     multiple=True,
     metavar="HOST",
-    help="Let this token server see your credentials for OCI registries on other hosts that send us there. May be "
-    "given several times.",
+    help="Allow sending OCI registry credentials to this token server on another host. Repeatable.",
 )
 _SOURCES: Final = (
     click.option(
@@ -36,13 +35,13 @@ _SOURCES: Final = (
         multiple=True,
         metavar="SOURCE",
         shell_complete=sources,
-        help="Where to ask: direct (each provider's origin registry), the https:// URL of a network mirror, an "
-        "oci://REGISTRY/{namespace}/{type} template, or a "
-        "folder. May be given several times. Default: what your CLI configuration says.",
+        help="Source to query: `direct` (the origin registry), a network mirror URL, an "
+        "oci://REGISTRY/{namespace}/{type} template or a directory. Repeatable. Default: from your CLI "
+        "configuration.",
     ),
-    click.option("--offline", is_flag=True, help="Ask nothing over the network; what would need it stays unchecked."),
-    click.option("--no-cache", is_flag=True, help="Neither use nor keep packages in the user's cache."),
-    click.option("--fresh", is_flag=True, help="Fetch and compute anew what the cache knows already."),
+    click.option("--offline", is_flag=True, help="Do not use the network. Hashes that need it remain unchecked."),
+    click.option("--no-cache", is_flag=True, help="Do not read or write the package cache."),
+    click.option("--fresh", is_flag=True, help="Download and hash packages again, even if cached."),
     _INSECURE,
     _TOKEN_HOST,
 )
@@ -52,18 +51,17 @@ _PACKAGES: Final = (
         multiple=True,
         metavar="OS_ARCH",
         shell_complete=platforms,
-        help="Platform whose packages are looked at, such as linux_amd64; all is every platform of the release. May be "
-        "given several times. Default: auto, this machine's and those that explain what is locked.",
+        help="Platform to check, such as linux_amd64, or `all`. Repeatable. Default: `auto` (this machine and "
+        "the locked platforms).",
     ),
     click.option(
         "--attestations",
         multiple=True,
         metavar="FILE",
         shell_complete=files,
-        help="Sigstore bundles about packages or their lists of checksums, such as those that a forge gives out. They "
-        "count under a rule of the policy alone. May be given several times.",
+        help="Sigstore bundle for a package or checksum file. Trusted only if a policy rule matches it. Repeatable.",
     ),
-    click.option("--jobs", type=int, metavar="N", help="Packages that are fetched at the same time. Default: 8."),
+    click.option("--jobs", type=int, metavar="N", help="Number of parallel package downloads. Default: 8."),
     click.option(
         "--timeout",
         type=int,
@@ -77,20 +75,19 @@ _PACKAGES: Final = (
 _CLIENT: Final = click.option(
     "--client",
     type=click.Choice(("opentofu", "terraform")),
-    help="Whose rules count: the client that installs by the lock file. Default: the one that its first lines name.",
+    help="Follow this tool's installation rules. Default: detected from the lock file header.",
 )
 _POLICY: Final = click.option(
     "--policy",
     metavar="FILE",
     type=click.Path(),
-    help="The policy that counts, out of the reach of the change under review. Default: LOCKWARDEN_POLICY, or the "
-    "nearest .lockwarden.hcl from the lock file's folder up to the repository's root; with --base, of the base.",
+    help="Policy file to enforce. Default: $LOCKWARDEN_POLICY or the nearest .lockwarden.hcl in the repository. "
+    "With `--base`, a policy inside the repository is read from the base revision.",
 )
 _BASE: Final = click.option(
     "--base",
     metavar="REV",
-    help="Review what changed against this git revision, such as origin/main. During a merge, HEAD stands for both "
-    "sides.",
+    help="Compare with this Git revision, such as origin/main. During a merge, HEAD means both parents.",
 )
 
 
@@ -99,7 +96,7 @@ def organisation_policy_option(command: _Command) -> _Command:
         "--policy",
         metavar="FILE",
         type=click.Path(),
-        help="The organisation's policy, which counts beside each repository's own. Default: LOCKWARDEN_POLICY.",
+        help="Policy to enforce in addition to each repository's own. Default: $LOCKWARDEN_POLICY.",
     )
     return option(command)
 
@@ -109,12 +106,12 @@ CLUSTER: Final = (
         "--workers",
         type=click.IntRange(1, 64),
         metavar="N",
-        help="Have packages fetched and hashed by N Dask workers on this machine.",
+        help="Download and hash packages on N local Dask workers.",
     ),
     click.option(
         "--scheduler",
         metavar="ADDRESS",
-        help="Have packages fetched and hashed by this Dask cluster, such as tcp://10.0.0.5:8786.",
+        help="Download and hash packages on this Dask cluster, such as tls://dask.example.com:8786.",
     ),
 )
 
@@ -128,21 +125,20 @@ _EVIDENCE: Final = (
         "--evidence",
         metavar="FILE",
         type=click.Path(),
-        help="Ask nobody: take the answers from this evidence bundle, which “lockwarden bundle” made. Unless somebody "
-        "of --evidence-signers has signed it, only good signatures of keys that the policy pins count.",
+        help="Use this file from `lockwarden bundle` instead of the network. Unless a key in "
+        "`--evidence-signers` signed it, only signatures by keys pinned in the policy are trusted.",
     ),
     click.option(
         "--evidence-signers",
         metavar="FILE",
         type=click.Path(),
-        help="Who may vouch for evidence: SSH public keys, as ssh-keygen's allowed signers have them. Default: "
-        "LOCKWARDEN_EVIDENCE_SIGNERS.",
+        help="SSH allowed signers file with the keys trusted to sign bundles. Default: $LOCKWARDEN_EVIDENCE_SIGNERS.",
     ),
     click.option(
         "--evidence-max-age",
         type=int,
         metavar="DAYS",
-        help="Let nobody vouch for evidence that is older. Default: any age; every report says how old it is.",
+        help="Treat bundles older than this as unsigned. Default: no limit.",
     ),
 )
 
@@ -183,7 +179,7 @@ def compared_format_option(command: _Command) -> _Command:
         type=click.Choice((*FORMATS, "markdown")),
         default=FORMATS[0],
         show_default=True,
-        help="Form of the report.",
+        help="Output format.",
     )
     return option(command)
 
@@ -201,7 +197,7 @@ def format_option(command: _Command) -> _Command:
         type=click.Choice(FORMATS),
         default=FORMATS[0],
         show_default=True,
-        help="Form of the report.",
+        help="Output format.",
     )
     return option(command)
 
@@ -222,15 +218,15 @@ def _reports(forms: Sequence[str], example: str) -> tuple[Callable[[_Command], _
             type=click.Choice(forms),
             default=forms[0],
             show_default=True,
-            help="Form of the report on stdout.",
+            help="Output format.",
         ),
         click.option(
             "--report",
             "reports",
             multiple=True,
-            metavar="FORM:FILE",
+            metavar="FORMAT:FILE",
             shell_complete=report_forms(forms),
-            help=f"Write the report to a file as well, such as {example}. May be given several times.",
+            help=f"Also write a report to a file, such as {example}. Repeatable.",
         ),
     )
 
@@ -240,7 +236,7 @@ def recursive_option(command: _Command) -> _Command:
         "-r",
         "--recursive",
         is_flag=True,
-        help="Take the lock files in all folders below too, but for ignored ones.",
+        help="Include lock files in subdirectories, except those ignored by Git.",
     )
     return option(command)
 
@@ -258,7 +254,7 @@ def color_option(commands: Iterable[click.Command]) -> None:
         callback=store,
         expose_value=False,
         is_eager=True,  # Also applies to errors in other options.
-        help="Colour what is printed. Default: auto, on terminals and in the logs of CI jobs that show it.",
+        help="When to colour output. Default: auto (terminals and supported CI logs).",
     )
     for command in commands:
         command.params.append(option)
@@ -276,8 +272,8 @@ def theme_option(commands: Iterable[click.Command]) -> None:
         shell_complete=themes,
         callback=store,
         expose_value=False,
-        help="Theme of the screen: auto, dark, light, ansi-dark, ansi-light and others. Default: LOCKWARDEN_THEME, "
-        "your settings, the one chosen last, or what fits the terminal.",
+        help="TUI theme, such as dark, light, ansi-dark or ansi-light. Default: $LOCKWARDEN_THEME, your "
+        "settings, your last choice, or `auto` to match the terminal.",
     )
     for command in commands:
         command.params.append(option)

@@ -44,4 +44,4 @@ def do_without_absent_modules() -> None:
     if find_spec("sniffio") is None:
         absent.append("sniffio")
     for name in absent:
-        sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # this is how Python says "absent"
+        sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # None makes the import fail

@@ -76,7 +76,7 @@ class Heard:
 def _doing(event: AuditEvent) -> str:
     match event:
         case LookupStarted():
-            return f"{event.address.short} {event.version}: asking {event.source}"
+            return f"{event.address.short} {event.version}: querying {event.source}"
         case PackageProgress():
             return f"{event.address.short} {event.version} {event.platform}"
         case PackageChecked():

@@ -29,8 +29,8 @@ def report_file(text: str, forms: Collection[str]) -> ReportFile:
     form, colon, name = text.partition(":")
     if not colon or not name or "\0" in name or form not in forms:
         raise InputError(
-            f"--report: “{text}” is not FORM:FILE",
-            hint=f"FORM is one of {_listed(forms)}, such as {_example(forms)}",
+            f"--report: expected FORMAT:FILE, got “{text}”",
+            hint=f"the formats are {_listed(forms)}. For example, use `--report {_example(forms)}`",
         )
     return ReportFile(form, Path(name))
 
@@ -48,8 +48,8 @@ def _listed(words: Iterable[str]) -> str:
 def warn_truncated(omitted: int) -> None:
     """Warn on stderr that a JSON report is incomplete."""
     complain(
-        f"The JSON report is incomplete: {omitted} items were omitted to fit the {MAX_JSON_SIZE // 1_000_000} MB limit."
-        " The exit code still covers them.",
-        hint="Check fewer paths per run to get complete reports.",
+        f"the JSON report is incomplete: {omitted} items were omitted to fit the "
+        f"{MAX_JSON_SIZE // 1_000_000} MB limit. The exit code still covers them",
+        hint="check fewer paths per run to get complete reports",
         prefix="lockwarden: warning: ",
     )

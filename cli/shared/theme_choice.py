@@ -35,14 +35,14 @@ def keep_theme(name: str, settings: UserSettings) -> str:
     """Save the theme for future sessions and return a status message."""
     origin, _ = theme_said(settings)
     if origin:
-        return f"until you leave; the next time {settings.path if origin == SETTING else origin} decides again"
+        return f"for this session only (the theme is set by {settings.path if origin == SETTING else origin})"
     try:
         directory = state_folder()
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         (directory / _KEPT).write_text(f"{name}\n", encoding="utf-8")
     except OSError as error:
-        return f"until you leave; it cannot be kept: {error.strerror}"
-    return "also the next time"
+        return f"for this session only (could not save it: {error.strerror})"
+    return "saved for future sessions"
 
 
 def _kept() -> str:

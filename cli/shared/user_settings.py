@@ -33,7 +33,7 @@ def settings_here(
         return NO_SETTINGS
     if _under_review(path, tuple(paths) or (".",), recursive=recursive):
         complain(
-            f"the settings {path} do not count: they lie in the working tree, which the change under review can write",
+            f"ignoring the settings in {path}: the file is inside the working tree under review",
             prefix="lockwarden: note: ",
         )
         return NO_SETTINGS

@@ -61,5 +61,5 @@ class CommittedFiles:
 
     def _place(self, path: Path) -> bytes:
         if path != _ROOT and _ROOT not in path.parents:
-            raise UnreadableProblem(f"{path.name} lies outside of the repository")
+            raise UnreadableProblem(f"{path.name} is outside the repository")
         return os.fsencode(path.relative_to(_ROOT)) if path != _ROOT else b"."

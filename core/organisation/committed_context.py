@@ -159,9 +159,8 @@ class RepositoryStandards:
         return Problem(
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
             severity=Severity.WARNING,
-            message=f"nothing is judged by what {self._trusted.name} has here, and what it asks for is not known:"
-            f" {error}",
-            hint="repair it in the repository; until then the answer stays open",
+            message=f"cannot read the policy or approvals at {self._trusted.name}, so the check is incomplete: {error}",
+            hint="fix the file and commit it",
         )
 
 

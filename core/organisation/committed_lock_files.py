@@ -183,8 +183,8 @@ class _Room:
         if digest in self._seen:
             return
         if len(data) > self._left:
-            message = f"the lock files of its repository are together larger than the limit of {MAX_BYTES} bytes"
-            raise LockFileError(message, path=label, hint="see what was committed there")
+            message = f"the repository's lock files exceed the total size limit of {MAX_BYTES} bytes"
+            raise LockFileError(message, path=label, hint="check the repository for oversized lock files")
         self._left -= len(data)
         self._seen.add(digest)
 
@@ -210,8 +210,8 @@ def _about(place: RepositoryRef, listed: tuple[Listed, ...], wanted: list[Listed
             RepositoryProblem(
                 code=ProblemCode.REPOSITORY_TOO_LARGE,
                 severity=Severity.ERROR,
-                message=f"it has {len(wanted)} lock files, of which the first {MOST_FILES} were looked at",
-                hint="look at the others with lockwarden check --recursive in a working tree",
+                message=f"only the first {MOST_FILES} of {len(wanted)} lock files were checked",
+                hint="run `lockwarden check --recursive` in a checkout to check the rest",
             )
         )
     if not wanted:
@@ -219,7 +219,7 @@ def _about(place: RepositoryRef, listed: tuple[Listed, ...], wanted: list[Listed
             RepositoryProblem(
                 code=ProblemCode.REPOSITORY_WITHOUT_LOCK_FILE,
                 severity=Severity.NOTE,
-                message=f"it has no lock file at {place.revision or HEAD}",
+                message=f"no lock file found at {place.revision or HEAD}",
             )
         )
     submodules = [entry for entry in listed if entry.kind is ObjectKind.SUBMODULE]
@@ -229,8 +229,8 @@ def _about(place: RepositoryRef, listed: tuple[Listed, ...], wanted: list[Listed
             RepositoryProblem(
                 code=ProblemCode.SUBMODULE_NOT_LOOKED_AT,
                 severity=Severity.NOTE,
-                message=f"the submodule {shown(submodules[0].path)}{more} was not looked at",
-                hint="name its own clone",
+                message=f"skipped submodule {shown(submodules[0].path)}{more}",
+                hint="clone the submodule and pass it as a separate repository",
             )
         )
     return problems

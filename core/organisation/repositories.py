@@ -31,7 +31,7 @@ MAX_BYTES: Final = 4 * 1024 * 1024
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f]")
 _COMMENT: Final = re.compile(r"(?:^|\s)#.*")
 _REVISION: Final = re.compile(r"@(?!\{)")
-_FORM: Final = "write one repository a line, such as payments or payments@refs/heads/main; # begins a comment"
+_FORM: Final = "list one repository per line, such as `payments` or `payments@refs/heads/main`. Comments start with #"
 
 
 class ListedRepository(Struct, frozen=True, kw_only=True):
@@ -54,21 +54,25 @@ def split_revision(text: str) -> tuple[str, str]:
 def read_list(path: Path, *, name: str) -> tuple[ListedRepository, ...]:
     """Read a list file, using `name` in errors. Raises InputError if it is unreadable or empty."""
     if path.name == LOCK_FILE_NAME:
-        raise InputError(f"{name} is a lock file, and no list of repositories", hint="lockwarden check looks at it")
+        raise InputError(
+            f"{name} is a lock file, not a list of repositories", hint="use `lockwarden check` for lock files"
+        )
     try:
         with path.open("rb") as file:
             data = file.read(MAX_BYTES + 1)
     except OSError as error:
-        raise InputError(f"the list {name} cannot be read: {reason_of(error)}", hint="check its name") from error
+        raise InputError(
+            f"cannot read the repository list {name}: {reason_of(error)}", hint="check its path and permissions"
+        ) from error
     if len(data) > MAX_BYTES:
         raise InputError(f"the list {name} is larger than the limit of {MAX_BYTES} bytes", hint=_FORM)
     try:
         text = decode_text(data)
     except UnicodeDecodeError as error:
-        raise InputError(f"the list {name} is not UTF-8", hint="Save the file as UTF-8.") from error
+        raise InputError(f"the list {name} is not UTF-8", hint="save the file as UTF-8") from error
     repositories = tuple(_lines(name, text))
     if not repositories:
-        raise InputError(f"the list {name} names no repository", hint=_FORM)
+        raise InputError(f"the repository list {name} is empty", hint=_FORM)
     return repositories
 
 
@@ -80,7 +84,7 @@ def _lines(list_name: str, text: str) -> list[ListedRepository]:
             continue
         name, revision = split_revision(line)
         if not name or _CONTROL.search(line):
-            raise InputError(f"{list_name}:{number}: “{reveal(line)}” names no repository", hint=_FORM)
+            raise InputError(f"{list_name}:{number}: “{reveal(line)}” is not a valid repository name", hint=_FORM)
         repositories.append(ListedRepository(name=name.rstrip(), revision=revision.lstrip(), line=number))
     return repositories
 
@@ -120,8 +124,8 @@ def places_of(words: Iterable[str], *, directory: Path, clones: Path | None = No
             refs.setdefault((ref.folder or ref.written, ref.revision), ref)
             if len(refs) > MOST_REPOSITORIES:
                 raise InputError(
-                    f"there are more than {MOST_REPOSITORIES} repositories, which is the limit",
-                    hint="look at fewer of them at a time",
+                    f"too many repositories (the limit is {MOST_REPOSITORIES})",
+                    hint="audit fewer repositories per run",
                 )
     return _told_apart(tuple(refs.values()))
 
@@ -137,7 +141,9 @@ def _of_word(word: str, directory: Path, clones: Path | None) -> Iterator[Reposi
     elif glob.has_magic(word):
         hits = sorted(glob.glob(word, root_dir=directory))  # noqa: PTH207
         if not hits:
-            raise InputError(f"“{word}” fits nothing", hint="name a folder that has clones, or a list of repositories")
+            raise InputError(
+                f"“{word}” did not match any paths", hint="pass a directory of clones or a list of repositories"
+            )
         for hit in hits:
             yield from _hit(hit, word, directory)
     else:
@@ -147,7 +153,9 @@ def _of_word(word: str, directory: Path, clones: Path | None) -> Iterator[Reposi
 
 def _absolute(word: str, directory: Path) -> Path:
     if not word or "\0" in word:
-        raise InputError("a name is empty, or no path", hint="name a folder that has clones, or a list of repositories")
+        raise InputError(
+            "empty or invalid repository path", hint="pass a directory of clones or a list of repositories"
+        )
     return directory / word
 
 
@@ -160,11 +168,11 @@ def _named(name: str, start: Path, revision: str, *, origin: str) -> RepositoryR
     ref = RepositoryRef(name=normalized, written=str(path), folder=None, revision=revision)
     location = f" ({origin})" if origin else ""
     if not _is_folder(path):
-        hint = "clone it, or correct its name"
-        return _refused(ref, ProblemCode.REPOSITORY_MISSING, f"there is no folder {path}{location}", hint)
+        hint = "clone the repository or correct its name"
+        return _refused(ref, ProblemCode.REPOSITORY_MISSING, f"directory {path} does not exist{location}", hint)
     if not is_clone(path):
-        hint = "clone it there, or correct its name"
-        return _refused(ref, ProblemCode.REPOSITORY_MISSING, f"{path} is no git repository{location}", hint)
+        hint = "clone the repository there or correct its name"
+        return _refused(ref, ProblemCode.REPOSITORY_MISSING, f"{path} is not a Git repository{location}", hint)
     return replace(ref, folder=_real(path))
 
 
@@ -179,8 +187,10 @@ def _of_folder(path: Path, word: str) -> Iterator[RepositoryRef]:
         yield ref
     if not has_results:
         ref = RepositoryRef(name=os.path.normpath(word), written=word, folder=None)
-        hint = "name a folder that has clones, or a list of repositories"
-        yield _refused(ref, ProblemCode.REPOSITORY_MISSING, f"there is no git repository in {path} or below it", hint)
+        hint = "pass a directory of clones or a list of repositories"
+        yield _refused(
+            ref, ProblemCode.REPOSITORY_MISSING, f"no Git repository found in {path} or its subdirectories", hint
+        )
 
 
 def _below(top: Path, word: str) -> Iterator[RepositoryRef]:
@@ -192,13 +202,15 @@ def _below(top: Path, word: str) -> Iterator[RepositoryRef]:
         name = directory.relative_to(top).as_posix()
         ref = RepositoryRef(name=name, written=os.path.join(word, name), folder=None)  # noqa: PTH118
         if seen > _MOST_FOLDERS:
-            raise InputError(f"{top} has more than {_MOST_FOLDERS} folders", hint="name the folders that have clones")
+            raise InputError(
+                f"{top} has more than {_MOST_FOLDERS} directories", hint="pass only the directories that contain clones"
+            )
         try:
             with os.scandir(directory) as entries:
                 children = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
-            message = f"{directory} cannot be looked into: {error.strerror or error}"
-            yield _refused(ref, ProblemCode.REPOSITORY_UNREADABLE, message, "check what you may read there")
+            message = f"cannot list {directory}: {error.strerror or error}"
+            yield _refused(ref, ProblemCode.REPOSITORY_UNREADABLE, message, "check the directory's permissions")
             continue
         subdirectories = []
         for entry in children:
@@ -233,8 +245,8 @@ def _hit(hit: str, pattern: str, directory: Path) -> Iterator[RepositoryRef]:
 
 
 def _link(place: RepositoryRef, path: Path) -> RepositoryRef:
-    message = f"{path} is a link, and was not followed"
-    hint = "name the repository that it leads to, if that is meant"
+    message = f"skipped symlink {path}"
+    hint = "to audit its target, pass that path explicitly"
     return _refused(place, ProblemCode.REPOSITORY_IS_A_LINK, message, hint, severity=Severity.NOTE)
 
 

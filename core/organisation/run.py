@@ -120,9 +120,8 @@ class _Total:
             problem = RepositoryProblem(
                 code=ProblemCode.REPOSITORY_TOO_LARGE,
                 severity=Severity.ERROR,
-                message="its lock files were not looked at: with those before, the run would have more than"
-                f" {MAX_HASHES} different hashes, which is the limit",
-                hint="look at fewer repositories at a time, or at this one by itself",
+                message=f"repository skipped: the run would exceed the limit of {MAX_HASHES} distinct hashes",
+                hint="audit this repository separately, or audit fewer repositories per run",
             )
             return replace(state, files=(), problems=(*state.problems, problem))
         self._seen |= new_hashes

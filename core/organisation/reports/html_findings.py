@@ -63,16 +63,14 @@ _FINDING_CHOICES: Final = {
 
 def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
     columns = (
-        HtmlColumn("Weight"),
-        HtmlColumn("What"),
+        HtmlColumn("Severity"),
+        HtmlColumn("Finding"),
         HtmlColumn("Provider"),
         HtmlColumn("Version"),
-        HtmlColumn("In words"),
+        HtmlColumn("Details"),
         HtmlColumn("Repositories", number=True),
     )
-    caption = (
-        "Everything that speaks against what is locked, or leaves it open: once each, with all the places that have it."
-    )
+    caption = "Errors, warnings and incomplete checks. Each is listed once, with the repositories it affects."
     rows = (_finding(finding, anchors) for finding in tables.findings)
     return table(
         "findings",
@@ -82,7 +80,7 @@ def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRo
         rows,
         room,
         choices=_FINDING_CHOICES,
-        empty="Nothing speaks against anything.",
+        empty="No findings.",
     )
 
 
@@ -100,7 +98,7 @@ def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
             Cell(content=words(finding.name), head=True),
             Cell(content=NOTHING if shared.address is None else address_of(shared.address)),
             Cell(content=NOTHING if shared.version is None else foreign_code(str(shared.version))),
-            Cell(content=together(message, folded("Why, and what to do", first_of(finding.lines, _REASONS)))),
+            Cell(content=together(message, folded("Cause and fix", first_of(finding.lines, _REASONS)))),
             where_cell(shared.where, anchors),
         ),
         tags=(shared.kind,),
@@ -110,7 +108,7 @@ def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
 def repositories_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom) -> Html:
     columns = (
         HtmlColumn("Repository"),
-        HtmlColumn("Answer"),
+        HtmlColumn("Result"),
         *(
             HtmlColumn(head, number=True)
             for head in (
@@ -126,12 +124,14 @@ def repositories_section(tables: OrganisationTables, anchors: Anchors, room: Tab
         ),
     )
     caption = (
-        "Every repository at its revision: how many hashes are disowned, unexplained, unchecked or approved, how many"
-        " entries are unsigned or drift, and what else is an error."
+        "Disowned, Unexplained, Unchecked and Approved count hashes. Unsigned and Drifting count provider "
+        "entries. Errors counts all other errors."
     )
     choices = {status.name.lower(): status.label for status in RepositoryAnswer if status in tables.counts}
     rows = (_repository(repository, anchors) for repository in tables.repositories)
-    return table("repositories", "Repositories", caption, columns, rows, room, choices=choices, empty="There is none.")
+    return table(
+        "repositories", "Repositories", caption, columns, rows, room, choices=choices, empty="No repositories."
+    )
 
 
 def _repository(row: RepositoryRow, anchors: Anchors) -> Row:
@@ -148,7 +148,7 @@ def _repository(row: RepositoryRow, anchors: Anchors) -> Row:
     return Row(
         cells=(
             Cell(content=together(foreign_path(repository.label), commit), head=True, sort=repository.label),
-            Cell(content=together(status, notes, folded("Held against", row.standards)), sort=str(order)),
+            Cell(content=together(status, notes, folded("Policy", row.standards)), sort=str(order)),
             number(row.files),
             number(row.disowned),
             number(row.unexplained),

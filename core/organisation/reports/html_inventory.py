@@ -48,7 +48,7 @@ _PROVIDER_CHOICES: Final = {
     "lone": "Used by one repository only",
     "versions": "Locked in several versions",
     "unsigned": "Unsigned",
-    "unknown": "Signatures not known",
+    "unknown": "Signing status unknown",
 }
 
 
@@ -59,7 +59,7 @@ def providers_section(tables: OrganisationTables, anchors: Anchors, room: TableR
         HtmlColumn("Signed"),
         HtmlColumn("Repositories", number=True),
         HtmlColumn("Lock files", number=True),
-        HtmlColumn("Which version where"),
+        HtmlColumn("Usage by version"),
     )
     caption = "Every provider that is locked, who signs it, and which repositories use it."
     names = {key.key.fingerprint: key.key.key_id for key in tables.result.reliance.keys}
@@ -116,7 +116,7 @@ def _release(release: ReleaseUse, anchors: Anchors, key_ids: dict[str, str]) -> 
 def keys_section(result: OrganisationResult, room: TableRoom) -> Html:
     columns = (
         HtmlColumn("Key ID"),
-        HtmlColumn("Says it is"),
+        HtmlColumn("User ID (unverified)"),
         HtmlColumn("State"),
         HtmlColumn("Policy"),
         *(
@@ -124,12 +124,12 @@ def keys_section(result: OrganisationResult, room: TableRoom) -> Html:
             for head in ("Repositories", "Lock files", "Providers", "Versions", "Locked hashes")
         ),
     )
-    caption = "The GPG keys whose signatures stand behind what is locked. Who a key says it is, is its maker's claim."
-    choices = {"untrusted": "Not named by a policy", "stale": "Expired or revoked"}
-    rows = (_key(key) for key in result.reliance.keys)
-    return table(
-        "keys", "Signing keys", caption, columns, rows, room, choices=choices, empty="No key stands behind anything."
+    caption = (
+        "The GPG keys that signed the locked releases. User IDs are chosen by the key's creator and are not verified."
     )
+    choices = {"untrusted": "Not pinned by a policy", "stale": "Expired or revoked"}
+    rows = (_key(key) for key in result.reliance.keys)
+    return table("keys", "Signing keys", caption, columns, rows, room, choices=choices, empty="No signing keys found.")
 
 
 def _key(reliance: KeyReliance) -> Row:
@@ -150,7 +150,7 @@ def _key(reliance: KeyReliance) -> Row:
                 head=True,
                 sort=key.key_id,
             ),
-            Cell(content=element("ul", *names) if names else words("nobody")),
+            Cell(content=element("ul", *names) if names else words("none")),
             Cell(content=badge("✓" if valid else "▲", key.state, "good" if valid else "warn")),
             Cell(content=foreign(trust_words(reliance))),
             number(len(reliance.repositories)),
@@ -169,18 +169,13 @@ def drift_section(tables: OrganisationTables, anchors: Anchors, room: TableRoom)
         HtmlColumn("Version"),
         HtmlColumn("Differs in"),
         HtmlColumn("Hashes", number=True),
-        HtmlColumn("Lacks", number=True),
+        HtmlColumn("Missing hashes", number=True),
         HtmlColumn("Repositories", number=True),
     )
-    caption = (
-        "Providers that are locked in more than one way, but for other h1 hashes, which are ordinary. It objects to"
-        " nothing."
-    )
+    caption = "Providers whose entries differ between lock files, ignoring h1 hashes. Drift does not fail the audit."
     rows = (_way(row, anchors) for row in tables.drift)
-    choices = {"odd": "What stands out"}
-    return table(
-        "drift", "Drift", caption, columns, rows, room, choices=choices, empty="Every provider is locked in one way."
-    )
+    choices = {"odd": "Outliers"}
+    return table("drift", "Drift", caption, columns, rows, room, choices=choices, empty="No drift between lock files.")
 
 
 def _way(row: DriftRow, anchors: Anchors) -> Row:

@@ -96,7 +96,9 @@ def table(
     head = element("tr", *(_head(column) for column in columns))
     notice = NOTHING
     if omitted:
-        notice = element("p", words(f"{amount(omitted, 'more row')} left out for want of room; see the JSON report."))
+        notice = element(
+            "p", words(f"{amount(omitted, 'more row')} omitted to limit the page size. See the JSON report.")
+        )
     filters = None if not choices else "|".join(f"{tag}={text}" for tag, text in choices.items())
     table_element = element(
         "table",

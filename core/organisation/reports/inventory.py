@@ -144,18 +144,18 @@ class _Collected:
         for (address, version), release in self._releases.items():
             by_address[address].append((version, release))
         return tuple(
-            _use(address, sorted(by_address[address], key=lambda each: each[0], reverse=True))
-            for address in sorted(by_address, key=lambda each: each.sort_key)
+            _use(address, sorted(by_address[address], key=lambda pair: pair[0], reverse=True))
+            for address in sorted(by_address, key=lambda address: address.sort_key)
         )
 
     def keys(self) -> tuple[KeyReliance, ...]:
-        seen = {use.key.fingerprint: use.key for use in key_uses(each.audit for each in self._releases.values())}
+        seen = {use.key.fingerprint: use.key for use in key_uses(release.audit for release in self._releases.values())}
         by_signer: defaultdict[str, list[tuple[ProviderAddress, _Release]]] = defaultdict(list)
         for (address, _), release in self._releases.items():
             for fingerprint in release.signers & seen.keys():
                 by_signer[fingerprint].append((address, release))
         usages = [_reliance(seen[fingerprint], releases) for fingerprint, releases in by_signer.items()]
-        return tuple(sorted(usages, key=lambda each: (-len(each.repositories), -each.files, each.key.fingerprint)))
+        return tuple(sorted(usages, key=lambda use: (-len(use.repositories), -use.files, use.key.fingerprint)))
 
 
 def _use(address: ProviderAddress, releases: list[tuple[Version, _Release]]) -> ProviderUse:

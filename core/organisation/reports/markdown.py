@@ -45,16 +45,16 @@ def markdown_organisation(tables: OrganisationTables, *, limit: int = LIMIT) -> 
     _table(
         page,
         "Repositories",
-        ("Repository", "Commit", "Lock files", "Answer", "What was found"),
+        ("Repository", "Commit", "Lock files", "Result", "Details"),
         [_repository(repository) for repository in tables.repositories],
         rank=Rank.LOUD,
     )
     others = [finding for finding in tables.findings if finding.finding.severity is not Severity.ERROR]
-    _list(page, "Warnings, approvals and what was not checked", map(_finding, others), len(others), rank=Rank.OPEN)
+    _list(page, "Warnings, approvals and incomplete checks", map(_finding, others), len(others), rank=Rank.OPEN)
     _table(
         page,
         "Signing keys",
-        ("Key ID", "Says it is", "State", "Policy", "Repositories", "Providers", "Locked hashes"),
+        ("Key ID", "User ID (unverified)", "State", "Policy", "Repositories", "Providers", "Locked hashes"),
         [_key(key) for key in result.reliance.keys],
     )
     _table(
@@ -76,7 +76,7 @@ def markdown_organisation(tables: OrganisationTables, *, limit: int = LIMIT) -> 
         for row in tables.drift
     ]
     _table(page, "Drift", ("Provider", "Version", "Hashes", "Differs in", "Repositories"), drift)
-    page.section(["", f"Held against: {prose(standards_words(result))}"], rank=Rank.QUIET)
+    page.section(["", f"Policy: {prose(standards_words(result))}"], rank=Rank.QUIET)
     return str(page)
 
 
@@ -132,7 +132,7 @@ def _key(reliance: KeyReliance) -> str:
     return table_row(
         (
             code(key.key_id),
-            ", ".join(map(code, key.user_ids[:3])) or "nobody",
+            ", ".join(map(code, key.user_ids[:3])) or "none",
             key.state.label,
             prose(trust_words(reliance)),
             str(len(reliance.repositories)),

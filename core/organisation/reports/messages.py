@@ -75,15 +75,15 @@ def some_of(names: Sequence[str], limit: int) -> str:
 
 def drift_words(form: DriftForm) -> str:
     """Describe how a variant differs from the most common one."""
-    return " and ".join(DRIFT_WORDS[kind] for kind in form.kinds) or "usual"
+    return " and ".join(DRIFT_WORDS[kind] for kind in form.kinds) or "most common"
 
 
 def trust_words(reliance: KeyReliance) -> str:
     if reliance.trusted is False:
-        return "the policies name other keys for these providers"
-    return trust_in_words(reliance.trusted) or "no policy names it"
+        return "the policies pin other keys for these providers"
+    return trust_in_words(reliance.trusted) or "not pinned by any policy"
 
 
 def standards_words(result: OrganisationResult) -> str:
-    policy = files_line("the organisation's policy", result.policy_files) or "no policy of the organisation"
-    return f"{policy}; policies and approvals of repositories as they are at {result.standards_at}"
+    policy = files_line("organisation policy", result.policy_files) or "no organisation policy"
+    return f"{policy}; repository policies and approvals from {result.standards_at}"

@@ -27,12 +27,12 @@ class RepositoryAnswer(LabelledEnum):
     """The result for one repository, ordered from worst to best."""
 
     UNREADABLE = "Cannot be read", "Cannot be read"
-    PARTLY = "Not all of it can be read", "Not all of it can be read"
-    FINDINGS = "Findings", "Findings"
-    INCOMPLETE = "Not everything was checked", "Not everything was checked"
-    GOOD = "Nothing to object to", "Nothing to object to"
+    PARTLY = "Not all of it can be read", "Partly unreadable"
+    FINDINGS = "Findings", "Failed"
+    INCOMPLETE = "Not everything was checked", "Incomplete"
+    GOOD = "Nothing to object to", "Passed"
     EMPTY = "No lock file", "No lock file"
-    NOT_LOOKED_AT = "Not looked at", "Not looked at"
+    NOT_LOOKED_AT = "Not looked at", "Skipped"
 
     @property
     def sign(self) -> str:

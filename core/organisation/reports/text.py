@@ -37,7 +37,7 @@ def text_organisation(tables: OrganisationTables) -> str:
     for title, section in (
         ("Repositories", _repositories(tables)),
         ("Findings", _findings(tables, Severity.ERROR)),
-        ("Warnings and what was not checked", _findings(tables, Severity.WARNING)),
+        ("Warnings and incomplete checks", _findings(tables, Severity.WARNING)),
         ("Approved", _findings(tables, Severity.NOTE)),
         ("Unsigned", _unsigned(tables)),
         ("Drift", _drift(tables)),
@@ -46,7 +46,7 @@ def text_organisation(tables: OrganisationTables) -> str:
     ):
         section_lines = list(section)
         lines += ["", title, *(f"  {line}" for line in section_lines)] if section_lines else []
-    lines += ["", f"Held against: {standards_words(result)}"]
+    lines += ["", f"Policy: {standards_words(result)}"]
     if result.run.configuration is not None:
         lines.append(configuration_line(result.run.configuration))
     return bounded_text(map(printed, lines), MAX_SIZE)
