@@ -45,7 +45,7 @@ def organisation(
     standards_at: str | None,
     workers: int | None,
     scheduler: str | None,
-    **given: object,
+    **raw_options: object,
 ) -> int:
     """Audit the committed lock files of many repositories.
 
@@ -59,7 +59,7 @@ def organisation(
 
     return organisation(
         places,
-        given_options(given),
+        given_options(raw_options),
         form=form,
         reports=reports,
         clones=clones,
@@ -78,7 +78,7 @@ def organisation(
 @click.option(
     "--sign-key", metavar="KEY", type=click.Path(), help="Sign the bundle with this SSH key and write FILE.sig."
 )
-def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str | None, **given: object) -> int:
+def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str | None, **raw_options: object) -> int:
     """Save audit evidence for use without a network.
 
     `lockwarden check --evidence FILE` reproduces the verdicts offline. A bundle contains no secrets or local paths.
@@ -87,7 +87,7 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
     from lockwarden.cli.commands.bundle import bundle
     from lockwarden.core.audit.options import given_options
 
-    return bundle(paths, given_options(given), output=output, sign_key=sign_key, recursive=recursive)
+    return bundle(paths, given_options(raw_options), output=output, sign_key=sign_key, recursive=recursive)
 
 
 @click.command()
@@ -97,12 +97,12 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
 @source_options
 @format_option
 @click.option("--armor", metavar="FINGERPRINT", help="Export this key in ASCII armor, as published by its registry.")
-def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, **given: object) -> int:
+def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, **raw_options: object) -> int:
     """Show the signing keys and which hashes they cover."""
     from lockwarden.cli.commands.keys import keys
     from lockwarden.core.audit.options import given_options
 
-    return keys(paths, given_options(given), form=form, armor=armor, recursive=recursive)
+    return keys(paths, given_options(raw_options), form=form, armor=armor, recursive=recursive)
 
 
 @click.command("compare-registries")
@@ -119,7 +119,7 @@ def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, 
 @registry_options
 @compared_format_option
 def compare_registries(
-    paths: tuple[str, ...], hosts: tuple[str, ...], form: str, recursive: bool, **given: object
+    paths: tuple[str, ...], hosts: tuple[str, ...], form: str, recursive: bool, **raw_options: object
 ) -> int:
     """Compare locked versions between two registries.
 
@@ -129,4 +129,4 @@ def compare_registries(
     from lockwarden.cli.commands.compare_registries import compare_registries
     from lockwarden.core.audit.options import given_options
 
-    return compare_registries(paths, given_options(given), hosts=hosts, form=form, recursive=recursive)
+    return compare_registries(paths, given_options(raw_options), hosts=hosts, form=form, recursive=recursive)

@@ -73,7 +73,7 @@ def check(
     recursive: bool,
     with_modules: bool,
     journals: tuple[str, ...],
-    **given: object,
+    **raw_options: object,
 ) -> int:
     """Verify every locked hash and print a report.
 
@@ -83,13 +83,13 @@ def check(
     from lockwarden.cli.commands.check import check
     from lockwarden.core.audit.options import given_options
 
-    if click.get_current_context().meta[NAMES_FOLLOW] and given["base"] == "HEAD":
+    if click.get_current_context().meta[NAMES_FOLLOW] and raw_options["base"] == "HEAD":
         from lockwarden.cli.shared.hook_base import select_hook_base
 
-        given["base"] = select_hook_base(paths)
+        raw_options["base"] = select_hook_base(paths)
     return check(
         paths,
-        given_options(given),
+        given_options(raw_options),
         form=form,
         reports=reports,
         verbose=verbose,

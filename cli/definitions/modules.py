@@ -27,7 +27,7 @@ def modules(
     diff: bool,
     pin: bool,
     write: bool,
-    **given: object,
+    **raw_options: object,
 ) -> int:
     """List, lock and pin module sources.
 
@@ -41,8 +41,8 @@ def modules(
 
     if pin or write:
         others = lock or compare or diff
-        return pin_modules(paths, given_options(given), form=form, others=others, pin=pin, write=write)
-    return modules(paths, given_options(given), form=form, resolve=resolve, lock=lock, compare=compare, diff=diff)
+        return pin_modules(paths, given_options(raw_options), form=form, others=others, pin=pin, write=write)
+    return modules(paths, given_options(raw_options), form=form, resolve=resolve, lock=lock, compare=compare, diff=diff)
 
 
 @click.command()
@@ -50,7 +50,7 @@ def modules(
 @click.argument("folder", metavar="DIR", type=click.Path())
 @click.option("--no-cache", is_flag=True, help="Do not read or write the package cache.")
 @host_options
-def get(source: str, folder: str, **given: object) -> int:
+def get(source: str, folder: str, **raw_options: object) -> int:
     """Download a module package from an OCI registry.
 
     Verifies the package's digests and unpacks it into DIR, which must be empty or not exist. No files are unpacked
@@ -60,4 +60,4 @@ def get(source: str, folder: str, **given: object) -> int:
     from lockwarden.cli.modules.get import get
     from lockwarden.core.audit.options import given_options
 
-    return get(source, folder, given_options(given))
+    return get(source, folder, given_options(raw_options))

@@ -135,7 +135,7 @@ def registry() -> None:
 @registry.command("backfill")
 @click.argument("folder", metavar="METADATA_DIR", type=click.Path())
 @backfill_options
-def registry_backfill(folder: str, **given: object) -> int:
+def registry_backfill(folder: str, **raw_options: object) -> int:
     """Add missing h1 hashes and sizes to registry metadata.
 
     Downloads each package, verifies it against the recorded checksum and computes its h1. Results go to a journal and
@@ -145,14 +145,14 @@ def registry_backfill(folder: str, **given: object) -> int:
 
     from lockwarden.cli.registry.backfill import BackfillOptions, backfill
 
-    return backfill(folder, convert(given, BackfillOptions))
+    return backfill(folder, convert(raw_options, BackfillOptions))
 
 
 @registry.command("audit")
 @click.argument("place", metavar="METADATA_DIR|URL", type=click.Path())
 @metadata_audit_options
 @report_options
-def registry_audit(place: str, **given: object) -> int:
+def registry_audit(place: str, **raw_options: object) -> int:
     """Check registry metadata for errors.
 
     Validates format, hashes, versions, keys and consistency between files. URL points to one metadata file or an
@@ -162,4 +162,4 @@ def registry_audit(place: str, **given: object) -> int:
 
     from lockwarden.cli.registry.audit import MetadataAuditOptions, audit
 
-    return audit(place, convert(given, MetadataAuditOptions))
+    return audit(place, convert(raw_options, MetadataAuditOptions))

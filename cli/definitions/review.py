@@ -45,13 +45,13 @@ def review_(
     journals: tuple[str, ...],
     read_only: bool,
     in_browser: bool,
-    **given: object,
+    **raw_options: object,
 ) -> int:
     """Review lock files in the TUI, or print a report if there is no terminal."""
     from lockwarden.cli.interactive.review import review
     from lockwarden.core.audit.options import given_options
 
-    options = given_options(given)
+    options = given_options(raw_options)
     return review(paths, options, recursive=recursive, journals=journals, read_only=read_only, in_browser=in_browser)
 
 

@@ -27,7 +27,12 @@ from lockwarden.cli.shared.options import (
     help="Also lock packages from an untrusted mirror that match no locked hash. The policy still applies.",
 )
 def lock(
-    paths: tuple[str, ...], recursive: bool, dry_run: bool, diff: bool, accept_unmatched_mirror: bool, **given: object
+    paths: tuple[str, ...],
+    recursive: bool,
+    dry_run: bool,
+    diff: bool,
+    accept_unmatched_mirror: bool,
+    **raw_options: object,
 ) -> int:
     """Add missing hashes to lock files.
 
@@ -39,7 +44,7 @@ def lock(
 
     return lock(
         paths,
-        given_options(given),
+        given_options(raw_options),
         recursive=recursive,
         dry_run=dry_run,
         diff=diff,
@@ -62,7 +67,7 @@ def lock(
 @audit_options
 @format_option
 def resolve(
-    paths: tuple[str, ...], take: tuple[str, ...], write: bool, form: str, recursive: bool, **given: object
+    paths: tuple[str, ...], take: tuple[str, ...], write: bool, form: str, recursive: bool, **raw_options: object
 ) -> int:
     """Resolve merge conflicts in lock files.
 
@@ -72,7 +77,7 @@ def resolve(
     from lockwarden.cli.commands.resolve import resolve
     from lockwarden.core.audit.options import given_options
 
-    return resolve(paths, given_options(given), take=take, write=write, form=form, recursive=recursive)
+    return resolve(paths, given_options(raw_options), take=take, write=write, form=form, recursive=recursive)
 
 
 @click.command()
@@ -81,7 +86,7 @@ def resolve(
 @click.option(
     "--write", is_flag=True, help="Write .lockwarden.hcl to the repository root (outside Git, next to the lock file)."
 )
-def init(paths: tuple[str, ...], write: bool, **given: object) -> int:
+def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
     """Generate a starter policy from your lock files.
 
     Prints the policy, or saves it with `--write`. An existing policy is never replaced.
@@ -89,7 +94,7 @@ def init(paths: tuple[str, ...], write: bool, **given: object) -> int:
     from lockwarden.cli.commands.init import init
     from lockwarden.core.audit.options import given_options
 
-    return init(paths, given_options(given), write=write)
+    return init(paths, given_options(raw_options), write=write)
 
 
 @click.command("approve-sign")

@@ -9,7 +9,6 @@ from msgspec import UNSET, Struct, UnsetType
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.organisation.reports.json_inventory import DriftingJson, KeyRelianceJson, ProviderUseJson
-from lockwarden.core.organisation.reports.messages import answer_in_words
 from lockwarden.core.organisation.reports.result import RepositoryFile, RepositoryProblem
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryAnswer, RepositoryRow
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding, Where
@@ -21,6 +20,14 @@ from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, Room, fit_json
 from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.severity import Severity
+
+# Values of the `answer` field. Unlike the display labels, these must not change.
+_ANSWERS = {
+    ExitCode.UNUSABLE_INPUT: "Not every repository could be read",
+    ExitCode.FINDINGS: "Something speaks against what is locked",
+    ExitCode.INCOMPLETE: "Not everything was checked",
+    ExitCode.NOTHING_TO_OBJECT: "Nothing to object to",
+}
 
 
 class RepositoryProblemJson(Struct, frozen=True, kw_only=True):
@@ -227,7 +234,7 @@ def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str,
     providers = limiter.taken("providers", map(ProviderUseJson.of, result.reliance.providers))
     drift = limiter.taken("drift", map(DriftingJson.of, tables.drift))
     document = OrganisationJson(
-        answer=answer_in_words(result),
+        answer=_ANSWERS[result.exit_code] if any(result.files) else "No lock file was found",
         exit_code=result.exit_code,
         policies=[StandardFileJson.of(file) for file in result.policy_files],
         standards_at=result.standards_at,

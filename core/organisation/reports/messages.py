@@ -13,11 +13,11 @@ from lockwarden.core.review.drift import DriftForm
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.trusted_keys import trust_in_words
 
-_ANSWERS = {
+_STATUS_LABELS = {
     ExitCode.UNUSABLE_INPUT: "Not every repository could be read",
-    ExitCode.FINDINGS: "Something speaks against what is locked",
-    ExitCode.INCOMPLETE: "Not everything was checked",
-    ExitCode.NOTHING_TO_OBJECT: "Nothing to object to",
+    ExitCode.FINDINGS: "Failed",
+    ExitCode.INCOMPLETE: "Incomplete",
+    ExitCode.NOTHING_TO_OBJECT: "Passed",
 }
 NOTHING_READ = "No lock file was found"
 
@@ -29,7 +29,7 @@ def amount(number: int, one: str, many: str = "") -> str:
 def answer_in_words(result: OrganisationResult) -> str:
     if not any(repository.files for repository in result.repositories):
         return NOTHING_READ
-    return _ANSWERS[result.exit_code]
+    return _STATUS_LABELS[result.exit_code]
 
 
 def counts_in_words(tables: OrganisationTables) -> str:
