@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from lockwarden.core.reports.model.limits import shortened
 from lockwarden.core.values.printable import inert, reveal
 
+_TOKEN: Final = re.compile(r"(?P<before>\(*)`(?P<quoted>[^`]+)`(?P<after>(?:'s)?[).,;:?]*)(?!\S)|\S+")
 _PARTS: Final = re.compile(r"(?P<before>[(“]*)(?P<core>.*?)(?P<after>[)”.,;:?]*)", re.DOTALL)
 _MAYBE_A_COMMIT: Final = re.compile(r"[0-9a-f]{7,}", re.IGNORECASE)
 """GitHub turns commit IDs into links."""
@@ -26,15 +27,20 @@ _MAX_CODE: Final = 300
 
 
 def prose(text: str) -> str:
-    """One line of text; what is not plainly a word or a number is shown as code. It never begins a block."""
+    """Escape one line, showing text in backticks and anything but plain words as code. It cannot start a block."""
     pieces: list[_Piece] = []
-    for token in shortened(reveal(text), _MAX_PROSE).split():
-        piece = _piece(token)
+    for token in _TOKEN.finditer(shortened(reveal(text), _MAX_PROSE)):
+        if token["quoted"]:
+            piece = _Piece(
+                before=token["before"], core=token["quoted"], after=token["after"], is_code=True, quoted=True
+            )
+        else:
+            piece = _piece(token[0])
         if pieces and pieces[-1].joins(piece):
             pieces[-1] = replace(piece, before=pieces[-1].before, core=f"{pieces[-1].core} {piece.core}")
         else:
             pieces.append(piece)
-    return " ".join(str(each) for each in pieces)
+    return " ".join(map(str, pieces))
 
 
 def code(text: str) -> str:
@@ -53,9 +59,14 @@ class _Piece(Struct, frozen=True, kw_only=True):
     core: str
     after: str = ""
     is_code: bool
+    quoted: bool = False
 
     def joins(self, following: _Piece) -> bool:
-        return self.is_code and following.is_code and not self.after and not following.before
+        return (
+            self.is_code
+            and following.is_code
+            and not (self.after or following.before or self.quoted or following.quoted)
+        )
 
     def __str__(self) -> str:
         return f"{self.before}{_span(self.core) if self.is_code else self.core}{self.after}"

@@ -41,6 +41,8 @@ class MarkdownPage:
     """A document of at most `limit` UTF-8 bytes."""
 
     limit: int
+    footer: Sequence[str] = ()
+    """Final lines that are never omitted."""
     _sections: list[_Section] = field(default_factory=list)
 
     def section(
@@ -64,7 +66,7 @@ class MarkdownPage:
         )
 
     def __str__(self) -> str:
-        used = 0
+        used = _size(self.footer)
         omitted: dict[str, int] = {}
         # The sort is stable, so equal ranks keep their page order.
         for section in sorted(self._sections, key=lambda section: section.rank):
@@ -77,7 +79,7 @@ class MarkdownPage:
             counts = ", ".join(f"{number} {name}" for name, number in omitted.items())
             notice = f"{sum(omitted.values())} entries omitted ({counts})"
             lines += ["", f"{notice}. Use `--format text` for the full report."]
-        return "".join(f"{line}\n" for line in lines)
+        return "".join(f"{line}\n" for line in (*lines, *self.footer))
 
 
 def _fill(section: _Section, left: int) -> int:

@@ -10,6 +10,7 @@ from lockwarden.core.reports.model.result import UsedConfiguration, UsedSettings
 from lockwarden.core.values.origins import UsedFile
 
 _DIGITS_OF_A_COMMIT = 12
+_SHORT_DIGEST = len("sha256:") + 12
 
 
 def configuration_line(used: UsedConfiguration) -> str:
@@ -17,32 +18,32 @@ def configuration_line(used: UsedConfiguration) -> str:
     return f"Configuration: {describe_configuration(used)}"
 
 
-def describe_configuration(used: UsedConfiguration) -> str:
+def describe_configuration(used: UsedConfiguration, *, short: bool = False) -> str:
     """List the configuration files with their digests, and the hosts whose services they override."""
-    parts = [file_words(file) for file in used.files] or ["no CLI configuration file"]
+    parts = [file_words(file, short=short) for file in used.files] or ["no CLI configuration file"]
     if used.replaced_hosts:
         parts.append(replaced_words(used))
     if used.settings is not None:
-        parts.append(settings_words(used.settings))
+        parts.append(settings_words(used.settings, short=short))
     return "; ".join(parts)
 
 
-def file_words(file: UsedFile) -> str:
+def file_words(file: UsedFile, *, short: bool = False) -> str:
     """Format a file's path, commit and digest."""
     at = f" at {file.revision[:_DIGITS_OF_A_COMMIT]}" if file.revision else ""
-    return f"{file.path}{at} ({file.digest})"
+    return f"{file.path}{at} ({file.digest[:_SHORT_DIGEST] if short else file.digest})"
 
 
 def replaced_words(used: UsedConfiguration) -> str:
     return f"`host` blocks override service discovery for {', '.join(used.replaced_hosts)}"
 
 
-def settings_words(settings: UsedSettings) -> str:
+def settings_words(settings: UsedSettings, *, short: bool = False) -> str:
     """Name the values taken from user settings, which the command line does not show and other users do not share."""
     names = " and ".join(
         name for name, applied in (("sources", settings.sources), ("platforms", settings.platforms)) if applied
     )
-    return f"{names} from user settings {file_words(settings.file)}"
+    return f"{names} from user settings {file_words(settings.file, short=short)}"
 
 
 class ConfigurationFileJson(Struct, frozen=True, kw_only=True):

@@ -43,11 +43,6 @@ def failures_of(files: Iterable[FileResult]) -> Mapping[Problem, tuple[Waiting, 
     return {problem: tuple(affected) for problem, affected in groups.items() if len(affected) > 1}
 
 
-def in_several_files(files: Iterable[FileResult]) -> Mapping[Problem, tuple[Waiting, ...]]:
-    """Those that more than one file met."""
-    return {problem: each for problem, each in failures_of(files).items() if len(paths_of(each)) > 1}
-
-
 def paths_of(waits: Iterable[Waiting]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(file.path for file, _ in waits))
 
@@ -115,9 +110,8 @@ def _of_failure(
         numbers = sorted(open_.get((affected_file.path, str(affected_provider.address)), ()))
         if numbers:
             prefix = f"{affected_file.path}: " if len(paths) > 1 else ""
-            lines.append(
-                f"? {prefix}{name_of(affected_provider)}: {counted(len(numbers), 'hash', 'hashes')} unchecked, {_lines(numbers)}"
-            )
+            hashes = counted(len(numbers), "hash", "hashes")
+            lines.append(f"? {prefix}{name_of(affected_provider)}: {hashes} unchecked, {_lines(numbers)}")
     finding = Finding(
         code=problem.code,
         severity=problem.severity,

@@ -66,6 +66,13 @@ class Finding(Struct, frozen=True, kw_only=True):
     """Set if the finding reports a source failure."""
     reasons: tuple[Reason, ...] = ()
     """For a hash, the reasons that decide its verdict. `message` consists of the hash and the first one."""
+    all_reasons: tuple[Reason, ...] = ()
+    """For a hash, every reason and hint."""
+    hint: str = ""
+    path: str = ""
+    """The file that `line` refers to, if it is not the lock file."""
+    source_line: str = ""
+    """The text of that line. Lock file lines are looked up automatically."""
 
     @property
     def key(self) -> Hashable:
@@ -114,7 +121,7 @@ class LocatedFinding(Struct, frozen=True, kw_only=True):
 
     @property
     def path(self) -> str:
-        return self.file.path
+        return self.finding.path or self.file.path
 
     @property
     def about(self) -> str:
@@ -197,6 +204,7 @@ def _of_problem(problem: Problem | FileProblem, line: int | None = None) -> Find
         severity=problem.severity,
         message=finding_message(problem),
         lines=(f"→ {problem.hint}",) if problem.hint else (),
+        hint=problem.hint,
         line=problem.line if isinstance(problem, FileProblem) else line,
         cause=problem.cause if isinstance(problem, Problem) else None,
     )
@@ -236,6 +244,7 @@ def _of_row(row: HashRow, severity: Severity) -> Finding:
         line=row.line,
         subject=row.hash.text,
         reasons=reasons,
+        all_reasons=row.reasons,
         approval=row.approval if accepted else None,
     )
 

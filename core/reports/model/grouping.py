@@ -1,37 +1,42 @@
-"""What is the same in several lock files, so that it is told once with the files, and which files come first."""
+"""Shorten provider names and long lists of paths."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping, Sequence
-from typing import Final, TypeVar
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from typing import Final
 
-from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
-T = TypeVar("T", bound=Hashable)
+ProviderNames = Mapping[ProviderAddress, str]
+
 MOST_NAMED: Final = 40
-"""Files that are named for one thing; the JSON report names all."""
-
-
-def in_several(told: Iterable[tuple[str, T]]) -> Mapping[T, tuple[str, ...]]:
-    """What is told of more than one file, with the paths of these, in the order in which it comes first."""
-    found: dict[T, dict[str, None]] = {}
-    for path, each in told:
-        found.setdefault(each, {}).setdefault(path)
-    return {each: tuple(paths) for each, paths in found.items() if len(paths) > 1}
+"""Paths listed per finding. The JSON report lists all."""
 
 
 def named(paths: Sequence[str]) -> tuple[str, ...]:
-    """The paths, or the first of them and how many more there are."""
+    """Return the first paths, followed by the number omitted."""
     if len(paths) <= MOST_NAMED:
         return tuple(paths)
     return (*paths[:MOST_NAMED], f"and {len(paths) - MOST_NAMED} more")
 
 
-def changed_first(files: Iterable[FileResult]) -> tuple[FileResult, ...]:
-    """The files that the change touches before the others; otherwise they stay in their order."""
-    return tuple(sorted(files, key=lambda file: not is_changed(file)))
+def summarize_names(names: Sequence[str], limit: int | None) -> str:
+    """Join the first `limit` names and append the number omitted."""
+    listed = names[:limit]
+    return ", ".join(listed) + (f" and {len(names) - len(listed)} more" if len(listed) < len(names) else "")
 
 
-def is_changed(file: FileResult) -> bool:
-    """Whether a file differs from its base, or cannot be read; without a base it does not."""
-    return file.review is None or file.review.changed
+def abbreviate_providers(result: RunResult) -> ProviderNames:
+    """Omit a default registry's host, unless the run or its base has the same provider on another host."""
+    lock_files = [review.lock_file for review in result.reviews]
+    lock_files += [side.lock_file for review in result.reviews for side in review.standards.sides if side.lock_file]
+    addresses = {entry.address for lock_file in lock_files for entry in lock_file.entries}
+    short_names = {address: f"{address.namespace}/{address.type}" for address in addresses}
+    uses = Counter(short_names.values())
+    return {
+        address: name if uses[name] == 1 and address.hostname.display in DEFAULT_REGISTRIES else str(address)
+        for address, name in short_names.items()
+    }

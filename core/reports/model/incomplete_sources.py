@@ -21,6 +21,7 @@ class OpenRequest(Struct, frozen=True):
     key: Hashable
     """Equal for requests to the same source and platform that have the same outcome and cause."""
     text: str
+    hint: str = ""
 
 
 def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozenset[Cause]:
@@ -44,5 +45,5 @@ def _of_source(answer: SourceAnswer, told: Collection[Cause]) -> Iterator[OpenRe
             name = source if platform is None else f"{source}, {platform} package"
             detail = f": {result.detail}" if result.detail else ""
             yield OpenRequest(
-                (source, platform, result.outcome, result.cause), f"{name}: {result.outcome.label}{detail}"
+                (source, platform, result.outcome, result.cause), f"{name}: {result.outcome.label}{detail}", result.hint
             )

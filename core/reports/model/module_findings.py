@@ -14,7 +14,6 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.limits import shortened
 from lockwarden.core.reports.model.module_lines import call_name
-from lockwarden.core.review.exit_codes import ExitCode, code_of_finding, worst
 from lockwarden.core.review.status import Answer, answer_for
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
@@ -102,17 +101,13 @@ def _finding(found: ModuleFinding, line: int, source: str) -> Finding:
         severity=found.severity,
         message=found.message,
         lines=(*([source] if source else []), f"→ {found.hint}"),
+        hint=found.hint,
         line=line or None,
     )
 
 
 def answer_of_listing(listing: ModuleListing) -> Answer:
     return answer_for(exit_code_of([listing]))
-
-
-def lock_code(lock: LockReview) -> ExitCode:
-    """What a module lock leads to, as far as no call has its entries."""
-    return worst(code_of_finding(finding.severity) for _, _, finding in lock.findings)
 
 
 def listing_headline(listing: ModuleListing) -> str:

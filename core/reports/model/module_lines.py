@@ -60,14 +60,14 @@ def _counts(listing: ModuleListing) -> str:
 
 
 def _call_lines(listed: ListedCall) -> Iterator[str]:
-    call, classification = listed.call, listed.classified
-    kind = f", {classification.kind}" if classification.kind and classification.kind != classification.pinning else ""
-    yield f"  {GLYPHS[classification.pinning]} {call.path}:{call.line}  {call_name(listed)}  {classification.pinning.label}{kind}"
+    call, classified = listed.call, listed.classified
+    kind = f", {classified.kind}" if classified.kind and classified.kind != classified.pinning else ""
+    yield f"  {GLYPHS[classified.pinning]} {call.path}:{call.line}  {call_name(listed)}  {classified.pinning.label}{kind}"
     if call.source:
         version = f"  version {shortened(call.version, _LONGEST)}" if call.version else ""
         yield f"      {redacted_source(call.source)}{version}"
-    if classification.pinning not in {Pinning.UNKNOWN, Pinning.REFUSED}:  # their reason is a finding
-        yield f"      {classification.reason}"
+    if classified.pinning not in {Pinning.UNKNOWN, Pinning.REFUSED}:  # their reason is a finding
+        yield f"      {classified.reason}"
     if listed.installed is InstalledState.INSTALLED:
         yield f"      installed{f' {listed.version}' if listed.version else ''} in {listed.folder}"
     if isinstance(listed.resolution, Resolved):

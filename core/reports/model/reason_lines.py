@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
-from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -20,18 +18,6 @@ GLYPHS: Final = {
     Verdict.OFFERED: "·",
 }
 MARKS: Final = {Tone.FOR: "✓", Tone.AGAINST: "✗", Tone.OPEN: "?", Tone.NOTE: "·", Tone.ADVICE: "→"}
-_SHOWN_OF_A_GROUP: Final = 3
-
-
-def by_reasons(
-    provider: ProviderReview, wanted: Callable[[HashRow], bool]
-) -> Iterable[tuple[tuple[Reason, ...], list[HashRow]]]:
-    """The wanted rows, together where the very same reasons led there."""
-    groups: defaultdict[tuple[Reason, ...], list[HashRow]] = defaultdict(list)
-    for row in provider.rows:
-        if wanted(row):
-            groups[row.reasons].append(row)
-    return groups.items()
 
 
 def row_line(row: HashRow) -> str:
@@ -50,15 +36,6 @@ def reason_lines(reasons: Iterable[Reason]) -> Iterator[str]:
     for reason in reasons:
         yield f"{MARKS[reason.tone]} {reason.text}"
         yield from (f"    {evidence}" for evidence in reason.evidence)
-
-
-def unchecked_lines(rows: list[HashRow]) -> Iterator[str]:
-    """Hashes that are unchecked for the same reasons; many of them as a number."""
-    if len(rows) <= _SHOWN_OF_A_GROUP:
-        yield from map(row_line, rows)
-        return
-    lines = sorted(row.line for row in rows if row.line is not None)
-    yield f"{GLYPHS[Verdict.UNCHECKED]} {Verdict.UNCHECKED}: {len(rows)} hashes (lines {ranges(lines)})"
 
 
 def ranges(numbers: Iterable[int]) -> str:

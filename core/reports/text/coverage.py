@@ -1,56 +1,57 @@
-"""Where a client would not install or run what a lock file entry locks, as lines of plain text."""
+"""Report the requested platforms on which `init` would fail, accept any package or have to add an h1 hash."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from lockwarden.core.coverage.cells import coverage_of
-from lockwarden.core.coverage.chain import chain_of
+from lockwarden.core.coverage.chain import ChainVerdict, chain_of
 from lockwarden.core.coverage.outcomes import Coverage, Installability
+from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.review.lock_hints import correct_remedies
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
 
-_TOLD: Final[Mapping[Installability, str]] = {
-    Installability.FAILS: "✗",
-    Installability.ANYTHING: "▲",
-    Installability.NEEDS_WRITING: "▲",
+_CODES: Final = {
+    Installability.FAILS: ProblemCode.INSTALL_FAILS,
+    Installability.ANYTHING: ProblemCode.ACCEPTS_ANY_PACKAGE,
+    Installability.NEEDS_WRITING: ProblemCode.H1_MISSING,
 }
-"""What is told here, with its mark; what is not known stands among what was not checked."""
+
+
+def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator[Finding]:
+    """Yield a warning per platform and reason. These do not affect the exit code.
+
+    Installation methods from the CLI configuration are evaluated together, as `init` uses them. Other sources are
+    evaluated separately.
+    """
+    entry, audit, settings = provider.entry, provider.audit, review.settings
+    if audit is None:
+        return
+    chain = correct_remedies(chain_of(entry, audit, settings=settings, platforms=review.platforms), provider.rows)
+    cells: Sequence[ChainVerdict | Coverage] = chain
+    if not chain:
+        cells = correct_remedies(
+            coverage_of(entry, audit, settings=settings, platforms=review.platforms), provider.rows
+        )
+    groups: defaultdict[tuple[ProblemCode, Platform, str, str], list[str]] = defaultdict(list)
+    for cell in cells:
+        if cell.standing in _CODES:
+            source = "the configured installation methods" if chain else cell.source
+            groups[_CODES[cell.standing], cell.platform, cell.reason, cell.remedy].append(source)
+    for (code, platform, reason, hint), sources in groups.items():
+        target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
+        message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"
+        yield Finding(code=code, severity=Severity.WARNING, message=message, hint=hint, line=entry.line)
 
 
 def coverage_lines(review: Review, provider: ProviderReview) -> Iterator[str]:
-    """What stands in the way of an install on the platforms that were asked for; nothing where nothing does.
-
-    Where the sources are the methods of a client, it is what the client meets that goes through them, once a platform.
-    Sources with the same reason share a line. The lines are not indented and hold text from outside as it is: whoever
-    shows them reveals it.
-    """
-    if provider.audit is None:
-        return
-    chain = correct_remedies(
-        chain_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms), provider.rows
-    )
-    for verdict in chain:
-        if (mark := _TOLD.get(verdict.standing)) is not None:
-            yield f"{mark} {verdict.platform} by the configured methods: {verdict.label}: {verdict.reason}"
-            yield f"  → {verdict.remedy}"
-    if chain:
-        return
-    cells = correct_remedies(
-        coverage_of(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms), provider.rows
-    )
-    for (mark, platform, what, remedy), sources in _grouped(cells).items():
-        yield f"{mark} {platform} from {', '.join(sources)}: {what}"
-        yield f"  → {remedy}"
-
-
-def _grouped(cells: Iterable[Coverage]) -> Mapping[tuple[str, Platform, str, str], list[str]]:
-    groups: defaultdict[tuple[str, Platform, str, str], list[str]] = defaultdict(list)
-    for cell in cells:
-        if (mark := _TOLD.get(cell.standing)) is not None:
-            groups[mark, cell.platform, f"{cell.label}: {cell.reason}", cell.remedy].append(cell.source)
-    return groups
+    """Yield the coverage warnings as unescaped lines."""
+    for finding in iter_coverage_findings(review, provider):
+        yield f"{'✗' if finding.code is ProblemCode.INSTALL_FAILS else '▲'} {finding.message}"
+        yield f"  → {finding.hint}"

@@ -20,10 +20,10 @@ DRIFT_WORDS: Final = {
 _MARKS: Final = {DriftKind.CHECKSUMS: ", different zh", DriftKind.NO_CHECKSUMS: ", no zh"}
 
 
-def drift_head(drift: Drift) -> str:
+def drift_head(drift: Drift, name: str) -> str:
     """Return a title such as "acme/time: different versions". Mention h1 hashes only if nothing else differs."""
     labels = [DRIFT_WORDS[kind] for kind in drift.kinds if kind is not DriftKind.PLATFORMS]
-    return f"{drift.address}: {' and '.join(labels) or DRIFT_WORDS[DriftKind.PLATFORMS]}"
+    return f"{name}: {' and '.join(labels) or DRIFT_WORDS[DriftKind.PLATFORMS]}"
 
 
 def form_line(drift: Drift, form: DriftForm) -> str:
@@ -49,21 +49,3 @@ def both_head(both: BothRegistries) -> str:
 def both_lines(both: BothRegistries) -> Iterator[str]:
     """Yield each address with the files that lock it."""
     yield from (f"{address}: {named_files(paths)}" for address, paths in both.places)
-
-
-def drift_lines(drifts: Sequence[Drift], both: Sequence[BothRegistries] = ()) -> Iterator[str]:
-    """Every provider that is locked in several ways, and below it each way; what is ordinary last."""
-    loud = [each for each in drifts if any(form.stands_out for form in each.forms)]
-    for drift in loud:
-        yield from _told(drift)
-    for each in both:
-        yield both_head(each)
-        yield from (f"  {line}" for line in both_lines(each))
-    for drift in drifts:
-        if drift not in loud:
-            yield from _told(drift)
-
-
-def _told(drift: Drift) -> Iterator[str]:
-    yield drift_head(drift)
-    yield from (f"  {form_line(drift, form)}" for form in drift.forms)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.dispositions import HashDisposition
 from lockwarden.core.evidence.source_answers import SourceAnswer
+from lockwarden.core.reports.model.report import Item
 from lockwarden.core.reports.text.keys import key_line, other_line
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -14,25 +15,24 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import key_uses
 from lockwarden.core.review.signers.oci_chains import steps_of, token_words
 from lockwarden.core.review.signers.other_signatures import signings_of
-from lockwarden.core.values.printable import reveal
 
-_HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Reg", "Loc", "Decision", "Line")
+_HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Registry", "Local", "Decision", "Line")
 _YES: Final = "yes"
 _NO: Final = "-"
 
 
-def provider_table(review: Review, provider: ProviderReview) -> Iterator[str]:
-    """The lines about one provider, the table last."""
+def build_hash_table(review: Review, provider: ProviderReview) -> Item:
     constraints = f" ({provider.entry.constraints})" if provider.entry.constraints else ""
     audit = provider.audit
     summary = f", {audit.summary.label}" if audit is not None and audit.summary is not None else ""
-    yield f"  {provider.address} {provider.entry.version}{constraints}{summary}"
+    details: list[str] = []
     if audit is not None:
-        yield from (f"    {line}" for answer in audit.source_answers for line in finding_lines(answer))
-        yield from (f"    key {key_line(use.key)}" for use in key_uses([audit]))
-        yield from (f"    signature: {other_line(each)}" for each in signings_of(review.standards, audit))
-    yield from (
-        f"    {line}" for line in _aligned([_HEADINGS, *(_cells(review, provider, row) for row in provider.rows)])
+        details += (line for result in audit.source_answers for line in finding_lines(result))
+        details += (f"key {key_line(use.key)}" for use in key_uses([audit]))
+        details += (f"signature: {other_line(signing)}" for signing in signings_of(review.standards, audit))
+    table = (_HEADINGS, *(_cells(review, provider, row) for row in provider.rows))
+    return Item(
+        f"{provider.address} {provider.entry.version}{constraints}{summary}", details=tuple(details), table=table
     )
 
 
@@ -61,7 +61,7 @@ def _chain_lines(answer: SourceAnswer) -> Iterator[str]:
 def _cells(review: Review, provider: ProviderReview, row: HashRow) -> tuple[str, ...]:
     disposition = row.disposition
     return (
-        row.verdict.value,
+        "waiting" if provider.waiting else row.verdict.value,
         row.label,
         row.hash.text,
         _signers(disposition) or _NO,
@@ -75,10 +75,3 @@ def _cells(review: Review, provider: ProviderReview, row: HashRow) -> tuple[str,
 def _signers(disposition: HashDisposition) -> str:
     others = (f"{signer.scheme} {signer.name}" for signer in sorted(disposition.signed_otherwise_by))
     return ", ".join((*sorted(disposition.signed_by_gpg_key_ids), *others))
-
-
-def _aligned(rows: Sequence[Sequence[str]]) -> Iterator[str]:
-    shown = [[reveal(cell) for cell in row] for row in rows]
-    widths = [max(map(len, column)) for column in zip(*shown, strict=True)]
-    for row in shown:
-        yield "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()

@@ -45,7 +45,8 @@ def other_lines(found: Iterable[OtherSigning]) -> Iterator[str]:
     for signing in found:
         yield ""
         signature = signing.signature
-        yield f"{signature.scheme} signature for {signing.address} {signing.version} at {signing.source}: {signature.state.label}"
+        release = f"{signing.address} {signing.version}"
+        yield f"{signature.scheme} signature for {release} at {signing.source}: {signature.state.label}"
         yield f"  {signature_in_words(signature)}"
         yield from (f"  {line}" for line in signature_evidence(signature))
         yield f"  covers {len(signing.hashes)} hashes{'' if signature.counts else ', but is not accepted'}"

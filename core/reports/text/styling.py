@@ -1,128 +1,152 @@
-"""How a finished text looks where it goes to: its signs, its width, its colours. It adds and takes away no word.
-
-A colour follows the sign or the word that a line begins with, so that it is never the only one to tell. Text from
-outside begins no line, and each line is safe for a terminal before it comes here.
-"""
+"""Apply colour, wrapping and ASCII fallbacks. Colour never carries information that the text lacks."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
-from typing import TYPE_CHECKING, Final
+from typing import Final, Self
 
 from msgspec import Struct
 
-from lockwarden.core.reports.model.headline import answer_of
-from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.status import Answer
-from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.late_patterns import LatePattern
-from lockwarden.core.values.printable import printed
+from lockwarden.core.values.printable import inert, printed, reveal
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.terminals import Signs, in_ascii
 
-if TYPE_CHECKING:
-    from lockwarden.core.reports.text.wrapping import Cells
+_MIN_WIDTH: Final = 40
+"""Narrower terminals get no wrapping, which would leave more indentation than text."""
+_WORD: Final = LatePattern(r" *(?:`[^`]{1,70}`|[^ ])+")
+"""A word with its leading spaces. A command in backticks is one word, so that it can be copied."""
+_GAP: Final = "  "
 
 
-class Ink(StrEnum):
-    """Select Graphic Rendition (ECMA-48): the terminal's own colours."""
+class Style(StrEnum):
+    """ECMA-48 SGR parameters, which use the terminal's own palette."""
 
-    BAD = "31"
-    OPEN = "33"
-    GOOD = "32"
-    NEW = "36"
-    TITLE = "1"
+    RED = "31"
+    GREEN = "32"
+    YELLOW = "33"
+    CYAN = "36"
+    BOLD = "1"
 
 
-_SIGNS: Final = {"✗": Ink.BAD, "?": Ink.OPEN, "▲": Ink.OPEN, "✓": Ink.GOOD, "+": Ink.NEW, "→": Ink.NEW}
-_SEVERITIES: Final = {Severity.ERROR: Ink.BAD, Severity.WARNING: Ink.OPEN}
-_ANSWERS: Final = {
-    Answer.UNREADABLE: Ink.BAD,
-    Answer.UNWRITTEN: Ink.BAD,
-    Answer.FINDINGS: Ink.BAD,
-    Answer.INCOMPLETE: Ink.OPEN,
-    Answer.GOOD: Ink.GOOD,
+SEVERITY_STYLES: Final = {Severity.ERROR: (Style.RED,), Severity.WARNING: (Style.YELLOW,), Severity.NOTE: ()}
+SYMBOL_STYLES: Final[dict[str, tuple[Style, ...]]] = {
+    "✗": (Style.RED,),
+    "?": (Style.YELLOW,),
+    "▲": (Style.YELLOW,),
+    "✓": (Style.GREEN,),
+    "+": (Style.CYAN,),
+    "→": (Style.CYAN,),
+    "·": (),
 }
-_SIGN: Final = LatePattern(f"^( *)([{''.join(map(re.escape, _SIGNS))}])((?: (?:{'|'.join(Verdict)})(?![\\w-]))?)(?= )")
-_SEVERITY: Final = LatePattern(f"^( *(?:line \\d+: )?)({'|'.join(Severity)}):")
-_TITLE: Final = LatePattern(r"(?:[A-Z][a-z]+(?: [a-z]+){0,3}$)|Changes against |== ")
-"""Of a section; no text from outside begins a line, but for a path, which a colon follows."""
+
+
+class Line(Struct, frozen=True):
+    """A styled label followed by plain text. Both are escaped when rendered."""
+
+    text: str = ""
+    label: str = ""
+    styles: tuple[Style, ...] = ()
+    indent: int = 0
+    wrap: bool = True
+
+    @classmethod
+    def from_plain(cls, line: str, indent: int = 0) -> Self:
+        """Convert preformatted text, keeping its indentation and using a leading status symbol as the label."""
+        text = line.lstrip(" ")
+        indent += len(line) - len(text)
+        symbol, _, rest = text.partition(" ")
+        return cls(rest, symbol, SYMBOL_STYLES[symbol], indent) if symbol in SYMBOL_STYLES else cls(text, indent=indent)
+
+
+class Table(Struct, frozen=True):
+    rows: tuple[tuple[str, ...], ...]
+    indent: int = 0
+
+
+class StyledText(str):  # noqa: SLOT000 - needs an instance attribute
+    """Plain text that remembers its blocks, so that it can be laid out again for a terminal."""
+
+    blocks: tuple[Line | Table, ...]
+
+    @classmethod
+    def from_blocks(cls, blocks: Iterable[Line | Table]) -> Self:
+        blocks = tuple(blocks)
+        text = cls(render_blocks(blocks, PLAIN))
+        text.blocks = blocks
+        return text
 
 
 class LineWidth(Struct, frozen=True):
-    """How much a line holds, and how that is measured: one without the other would break wide characters wrongly."""
+    """A terminal's width, and the function that measures text in terminal cells."""
 
     width: int
-    """Cells of a line."""
-    cells: Cells
-    """How many of them a text takes."""
+    cells: Callable[[str], int]
 
 
 class Page(Struct, frozen=True, kw_only=True):
-    """Where a text is shown."""
+    """The capabilities of an output stream."""
 
     colours: bool = False
     signs: Signs = Signs.UNICODE
     lines: LineWidth | None = None
-    """None to break none."""
+    """None disables wrapping."""
 
 
 PLAIN: Final = Page()
 
 
-def heads_of(result: RunResult) -> dict[str, Answer]:
-    """How the first lines of a report begin, up to the answer that each gives."""
-    return {printed(f"{file.path}: {answer_of(file).label}"): answer_of(file) for file in result.files}
-
-
-def on_page(text: str, page: Page, heads: Mapping[str, Answer] | None = None) -> str:
-    """The text as it is shown there; `heads` are the beginnings of lines of its first paragraph, with their answers."""
+def on_page(text: str, page: Page) -> str:
+    """Lay out escaped text for an output stream."""
     if page == PLAIN:
         return text
-    shown: list[str] = []
-    left = dict(heads or {})
-    lines = text.splitlines()
-    for line, pieces in ((each, [each]) for each in lines) if page.lines is None else _broken(lines, page.lines):
-        if not line:
-            left.clear()
-        head = next((each for each in left if line.startswith(each)), "")
-        if page.colours:
-            pieces[0] = _head(pieces[0], head, left[head]) if head else _painted(pieces[0])
-        shown += pieces
-    told = "".join(f"{each}\n" for each in shown)
-    return in_ascii(told) if page.signs is Signs.ASCII else told
+    return render_blocks(text.blocks if isinstance(text, StyledText) else map(Line.from_plain, text.splitlines()), page)
 
 
-def _broken(lines: list[str], room: LineWidth) -> Iterable[tuple[str, list[str]]]:
-    from lockwarden.core.reports.text.wrapping import broken  # for a terminal alone
-
-    return broken(lines, room.width, room.cells)
-
-
-def severity_inked(prefix: str) -> str:
-    """The beginning of a complaint, with the word of its severity coloured where it ends with one."""
-    for severity, ink in _SEVERITIES.items():
-        if prefix.endswith(f"{severity}: "):
-            return prefix.removesuffix(f"{severity}: ") + _inked(f"{severity}:", ink) + " "
-    return prefix
+def render_blocks(blocks: Iterable[Line | Table], page: Page) -> str:
+    width = page.lines if page.lines is not None and page.lines.width >= _MIN_WIDTH else None
+    lines = (line for block in blocks for line in (_align(block, width) if isinstance(block, Table) else (block,)))
+    text = "".join(f"{_render_line(line, width, colours=page.colours)}\n" for line in lines)
+    return in_ascii(text) if page.signs is Signs.ASCII else text
 
 
-def _head(piece: str, head: str, answer: Answer) -> str:
-    ink = _ANSWERS.get(answer)
-    if ink is None or not piece.startswith(head):
-        return piece
-    return f"{head.removesuffix(answer.label)}{_inked(answer.label, ink, Ink.TITLE)}{piece.removeprefix(head)}"
+def apply_styles(text: str, styles: tuple[Style, ...]) -> str:
+    return f"\x1b[{';'.join(styles)}m{text}\x1b[0m" if styles else text
 
 
-def _painted(line: str) -> str:
-    if found := _SIGN.match(line):
-        return f"{found[1]}{_inked(found[2] + found[3], _SIGNS[found[2]])}{line[found.end() :]}"
-    if (found := _SEVERITY.match(line)) and (ink := _SEVERITIES.get(Severity(found[2]))) is not None:
-        return f"{found[1]}{_inked(f'{found[2]}:', ink)}{line[found.end() :]}"
-    return _inked(line, Ink.TITLE) if _TITLE.match(line) else line
+def _render_line(line: Line, width: LineWidth | None, *, colours: bool) -> str:
+    label = printed(line.label)
+    text = printed(" " * line.indent + " ".join(filter(None, (label, line.text))))
+    end = line.indent + len(label)
+    if line.wrap and width is not None and width.cells(text) > width.width:
+        hanging = end + 1 if 0 < len(label) <= len("= note:") else line.indent + 2
+        text = inert("\n".join(_wrap(text[:end], text[end:], hanging, width)))
+    return text[: line.indent] + apply_styles(label, line.styles) + text[end:] if colours else text
 
 
-def _inked(text: str, *inks: Ink) -> str:
-    return f"\x1b[{';'.join(inks)}m{text}\x1b[0m"
+def _wrap(prefix: str, text: str, hanging: int, width: LineWidth) -> Iterator[str]:
+    """Break between words. A long word such as a hash stays whole."""
+    line = prefix
+    for index, word in enumerate(_WORD.finditer(text)):
+        if index and width.cells(line + word[0]) > width.width:
+            yield line
+            line = " " * hanging + word[0].lstrip()
+        else:
+            line += word[0]
+    yield line
+
+
+def _align(table: Table, width: LineWidth | None) -> Iterator[Line]:
+    """Align the columns, moving the widest ones below their row until the rest fit."""
+    measure = len if width is None else width.cells
+    rows = [[reveal(cell) for cell in row] for row in table.rows]
+    widths = {index: max(map(measure, column)) + len(_GAP) for index, column in enumerate(zip(*rows, strict=True))}
+    while width is not None and len(widths) > 1 and table.indent + sum(widths.values()) - len(_GAP) > width.width:
+        del widths[max(list(widths)[1:], key=widths.__getitem__)]
+    for row in rows:
+        text = "".join(row[index] + " " * (size - measure(row[index])) for index, size in widths.items())
+        yield Line(text.rstrip(), indent=table.indent, wrap=False)
+        yield from (
+            Line(cell, indent=table.indent + 4) for index, cell in enumerate(row) if cell and index not in widths
+        )

@@ -1,0 +1,131 @@
+"""Decide what a report contains. The formats only decide how it looks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from lockwarden.core.reports.model.conclusion import build_conclusion
+from lockwarden.core.reports.model.configuration_lines import describe_configuration
+from lockwarden.core.reports.model.diagnostics import build_diagnostics
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers, summarize_names
+from lockwarden.core.reports.model.overview import build_overview
+from lockwarden.core.reports.model.policy_lines import standards_lines
+from lockwarden.core.reports.model.report import Item, Report, Section
+from lockwarden.core.reports.model.result import RunResult, UsedConfiguration
+from lockwarden.core.reports.text.drift import both_head, both_lines, drift_head, form_line
+from lockwarden.core.review.drift import DriftKind
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.severity import Severity
+
+if TYPE_CHECKING:
+    from lockwarden.core.review.rereleases.model import Rerelease
+
+
+def build_report(
+    result: RunResult,
+    *,
+    verbose: bool = False,
+    quiet: bool = False,
+    rereleases: Sequence[Rerelease] = (),
+    exit_code: ExitCode | None = None,
+) -> Report:
+    """Build the report of a run.
+
+    `verbose` adds the evidence and every hash. `quiet` keeps only errors, warnings and the result. Pass `exit_code` if
+    the command's exit code depends on more than the audit.
+    """
+    names = abbreviate_providers(result)
+    diagnostics = build_diagnostics(result, names, verbose=verbose)
+    conclusion = build_conclusion(result, diagnostics, result.exit_code if exit_code is None else exit_code)
+    if quiet:
+        important = (diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
+        return Report(diagnostics=tuple(important), conclusion=conclusion)
+    details = (
+        Section("Unsaved decisions", tuple(_list_decisions(result, names))),
+        Section("", tuple(_summarize_new_hashes(result, names, verbose=verbose))),
+        Section("Drift between lock files", tuple(_list_drift(result, names, verbose=verbose))),
+        *(_iter_verbose_sections(result, rereleases) if verbose else ()),
+    )
+    return Report(
+        overview=tuple(section for section in build_overview(result, names, verbose=verbose) if section.items),
+        diagnostics=tuple(diagnostics),
+        details=tuple(section for section in details if section.items),
+        context=tuple(_describe_inputs(result, verbose=verbose)),
+        conclusion=conclusion,
+    )
+
+
+def _list_decisions(result: RunResult, names: ProviderNames) -> Iterator[Item]:
+    for review in result.reviews:
+        if review.decisions.made:
+            from lockwarden.core.review.editing.writing import unwritten
+
+            for provider, row, decision in unwritten(review):
+                release = f"{names[provider.address]} {provider.entry.version}"
+                yield Item(f"{decision} {row.hash} for {release} in {review.lock_file.path}")
+
+
+def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
+    releases = [
+        f"{names[provider.address]} {provider.entry.version}"
+        for review in result.reviews
+        for provider in review.providers
+        for row in provider.rows
+        if row.verdict is Verdict.NEW
+    ]
+    if releases:
+        hashes = counted(len(releases), "new hash", "new hashes")
+        providers = summarize_names([*dict.fromkeys(releases)], None if verbose else 3)
+        yield Item(f"To add {hashes} for {providers}, run `lockwarden lock` with the same options.")
+
+
+def _list_drift(result: RunResult, names: ProviderNames, *, verbose: bool) -> Iterator[Item]:
+    """List the drift. When reviewing a change, list only conflicting checksums and count the rest."""
+    show_all = verbose or not any(review.standards.compares for review in result.reviews)
+    drifts = [drift for drift in result.drift if show_all or DriftKind.CHECKSUMS in drift.kinds]
+    for drift in drifts:
+        variants = tuple(form_line(drift, variant) for variant in drift.forms)
+        yield Item(drift_head(drift, names[drift.address]), details=variants)
+    if show_all:
+        yield from (Item(both_head(both), details=tuple(both_lines(both))) for both in result.both_registries)
+    elif omitted := len(result.drift) - len(drifts) + len(result.both_registries):
+        yield Item(f"{counted(omitted, 'difference')} in versions, hashes or registries (details with `-v`)")
+
+
+def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -> Iterator[Section]:
+    from lockwarden.core.reports.text.hash_table import build_hash_table
+    from lockwarden.core.reports.text.rereleases import TITLE, describe_rerelease
+
+    for file in result.files:
+        if file.review is not None:
+            tables = tuple(build_hash_table(file.review, provider) for provider in file.review.providers)
+            yield Section(f"All hashes for {file.path}", tables, collapsed=True)
+    if result.modules is not None:
+        from lockwarden.core.reports.model.module_lines import module_lines
+
+        yield Section("All module calls", tuple(map(Item, module_lines(result.modules.listings))), collapsed=True)
+    packages = (
+        Item(f"{package.address} {package.version}", details=tuple(line.text for line in describe_rerelease(package)))
+        for package in rereleases
+    )
+    yield Section(TITLE, tuple(packages))
+
+
+def _describe_inputs(result: RunResult, *, verbose: bool) -> Iterator[str]:
+    if verbose or any(review.standards.policy_files or review.standards.approval_files for review in result.reviews):
+        yield from standards_lines(result)
+    if result.modules is not None:
+        from lockwarden.core.reports.model.module_findings import lock_line
+
+        yield from (f"Module lock: {lock_line(lock)}" for lock in result.modules.locks)
+    if result.evidence is not None:
+        from lockwarden.core.reports.model.evidence_lines import evidence_words
+
+        yield f"Evidence: {evidence_words(result.evidence)}"
+    if result.configuration is not None and (verbose or result.configuration != UsedConfiguration()):
+        yield f"Configuration: {describe_configuration(result.configuration, short=not verbose)}"
+    if verbose:
+        yield from (f"Source {source.id}: {source.location}" for source in result.sources if source.location)

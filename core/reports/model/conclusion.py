@@ -1,0 +1,107 @@
+"""Build the result line. Its label comes from the exit code, and it says what was and was not checked."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from lockwarden.core.evidence.source_answers import Outcome, SourceRef
+from lockwarden.core.reports.model.overview import EXIT_MARKS
+from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.severity import Severity
+
+_LABELS: Final = {
+    ExitCode.NOTHING_TO_OBJECT: "Passed",
+    ExitCode.FINDINGS: "Failed",
+    ExitCode.UNUSABLE_INPUT: "Failed",
+    ExitCode.INCOMPLETE: "Incomplete",
+}
+
+
+def build_conclusion(result: RunResult, diagnostics: Sequence[ReportDiagnostic], exit_code: ExitCode) -> Conclusion:
+    text = " ".join(f"{sentence}." for sentence in _iter_sentences(result, diagnostics))
+    return Conclusion(EXIT_MARKS[exit_code], _LABELS[exit_code], text)
+
+
+def _iter_sentences(result: RunResult, diagnostics: Sequence[ReportDiagnostic]) -> Iterator[str]:
+    """Yield the sentences of the result line, without full stops."""
+    severities = Counter(diagnostic.severity for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
+    if severities:
+        yield ", ".join(counted(count, severity) for severity, count in severities.items())
+    if unreadable := sum(file.unreadable for file in result.files):
+        yield f"{counted(unreadable, 'file')} could not be read"
+    providers = [provider for review in result.reviews for provider in review.providers]
+    if providers:
+        yield from _describe_hashes(result, providers)
+        yield from _describe_missing_origins(providers)
+    elif result.reviews:
+        yield "No providers are locked"
+    elif not result.files:
+        yield "No lock files were checked"
+    if others := sum(bool(file.checked) for file in result.files):
+        yield f"{counted(others, 'path')} examined"
+    if result.modules is not None:
+        yield f"{counted(sum(len(listing.calls) for listing in result.modules.listings), 'module call')} examined"
+    if result.evidence is not None:
+        yield "Based on an evidence bundle, without querying any source"
+
+
+def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> Iterator[str]:
+    confirming: Counter[str] = Counter()
+    responding, failing = set[str](), set[str]()
+    for provider in providers:
+        rows = [row for row in provider.rows if row.verdict is Verdict.CONFIRMED]
+        for source_result in () if provider.audit is None else provider.audit.source_answers:
+            source = source_result.source
+            name = _name_source(source, provider)
+            (responding if source_result.outcome in {Outcome.ANSWERED, Outcome.NOT_THERE} else failing).add(name)
+            confirming.update(
+                name for row in rows if any(seen.source == source.id and seen.vouches for seen in row.observations)
+            )
+    total = sum(len(provider.entry.hash_set) for provider in providers)
+    confirmed = sum(provider.counts.get(Verdict.CONFIRMED, 0) for provider in providers)
+    text = ("" if confirmed == total else f"{confirmed:,} of ") + counted(total, "hash", "hashes")
+    if len(result.reviews) > 1:
+        text += f" in {counted(len(result.reviews), 'lock file')}"
+    # Give a count for each source that confirmed only part of the hashes.
+    sources = " and ".join(name if count == confirmed else f"{name} ({count:,})" for name, count in confirming.items())
+    if not sources:
+        text += " confirmed"
+    elif any(_get_origin_outcome(provider) is Outcome.ANSWERED for provider in providers):
+        text += f" confirmed against {sources}"
+    else:
+        text += f" {'matches' if confirmed == 1 else 'match'} {sources}"
+    has_policy = any(not file.proposed for review in result.reviews for file in review.standards.policy_files)
+    yield text if has_policy else f"{text} (no policy)"
+    if approved := sum(provider.approved for provider in providers):
+        yield f"{counted(approved, 'unexplained hash', 'unexplained hashes')} accepted by approval"
+    if others := sorted(responding - confirming.keys()):
+        yield f"No hash was confirmed by {', '.join(others)}"
+    if failing:
+        yield f"Results are missing from {', '.join(sorted(failing))}"
+
+
+def _describe_missing_origins(providers: Sequence[ProviderReview]) -> Iterator[str]:
+    """Point out providers whose confirmed hashes rest on a mirror or cache alone."""
+    confirmed = [provider for provider in providers if provider.counts.get(Verdict.CONFIRMED)]
+    outcomes = Counter(map(_get_origin_outcome, confirmed))
+    if unchecked := outcomes[Outcome.NOT_ASKED] + outcomes[Outcome.NO_ANSWER]:
+        scope = "" if unchecked == len(providers) else f" for {counted(unchecked, 'provider')}"
+        yield f"The origin registry and its signatures were not checked{scope}"
+    if missing := outcomes[Outcome.NOT_THERE]:
+        yield f"The origin registry does not have the locked version of {counted(missing, 'provider')}"
+
+
+def _get_origin_outcome(provider: ProviderReview) -> Outcome:
+    origin = None if provider.audit is None else provider.audit.origin
+    return Outcome.NOT_ASKED if origin is None else origin.outcome
+
+
+def _name_source(source: SourceRef, provider: ProviderReview) -> str:
+    return provider.address.hostname.display if source.is_origin else source.id

@@ -1,0 +1,190 @@
+"""Turn findings into diagnostics, reporting each cause once however many providers and files it affects."""
+
+from __future__ import annotations
+
+import shlex
+from collections import defaultdict
+from collections.abc import Hashable, Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding, findings_of_run
+from lockwarden.core.reports.model.grouping import MOST_NAMED, ProviderNames, summarize_names
+from lockwarden.core.reports.model.incomplete_sources import collect_causes
+from lockwarden.core.reports.model.limits import shortened
+from lockwarden.core.reports.model.pending import failures_met, identify_reasons, list_unreported_requests
+from lockwarden.core.reports.model.report import Location, ReportDiagnostic
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.coverage import iter_coverage_findings
+from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values.amounts import counted
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+_MAX_EXAMPLES: Final = 3
+_MAX_SOURCE_LENGTH: Final = 200
+_HASH_MESSAGES: Final = {
+    ProblemCode.DISOWNED: "not in the signed checksums",
+    ProblemCode.UNEXPLAINED: "not confirmed by any accepted source",
+    ProblemCode.UNCHECKED: "could not be checked",
+    ProblemCode.APPROVED: "accepted by an approval",
+}
+
+
+def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool) -> list[ReportDiagnostic]:
+    """Return the diagnostics of a run, most severe first."""
+    groups: defaultdict[Hashable, list[LocatedFinding]] = defaultdict(list)
+    for key, located in _iter_keyed_findings(result):
+        if verbose or not _is_unrelated_note(located):
+            groups[key].append(located)
+    builder = _DiagnosticBuilder(result, names, verbose=verbose)
+    diagnostics = [*map(builder.build, groups.values()), *_iter_module_diagnostics(result)]
+    diagnostics += [
+        ReportDiagnostic(severity=Severity.NOTE, code=None, message=skipped.message, from_loading=True)
+        for skipped in result.left_out
+    ]
+    return sorted(diagnostics, key=lambda diagnostic: list(Severity).index(diagnostic.severity))
+
+
+def _is_unrelated_note(located: LocatedFinding) -> bool:
+    """Return whether this is a note on a provider that the change under review leaves alone."""
+    review, provider = located.file.review, located.provider
+    unchanged = review is not None and review.standards.compares and provider is not None and not provider.changes
+    return unchanged and located.finding.severity is Severity.NOTE
+
+
+def _iter_keyed_findings(result: RunResult) -> Iterator[tuple[Hashable, LocatedFinding]]:
+    """Yield each finding with a key that is equal for findings that belong in one diagnostic."""
+    for located in (*findings_of_run(result), *_iter_coverage_warnings(result)):
+        finding, provider = located.finding, located.provider
+        if finding.severity is Severity.NOTE and (finding.is_change or finding.code is ProblemCode.PROVIDER_REMOVED):
+            continue  # shown in the overview
+        if provider is None:
+            yield (finding.key, finding.hint, located.file.unreadable), located
+            continue
+        failures = {problem.cause: problem for problem in failures_met(provider)}
+        if finding.code is ProblemCode.INCOMPLETE and not provider.waiting:
+            for request in list_unreported_requests(provider):
+                request_finding = replace(finding, message=request.text, hint=request.hint)
+                yield request.key, replace(located, finding=request_finding)
+        elif finding.code is ProblemCode.UNCHECKED:
+            causes = [reason.cause for reason in finding.reasons]
+            if causes and set(causes) <= collect_causes(provider.problems).intersection(failures):
+                yield (causes[0], failures[causes[0]].severity), located
+            else:
+                yield identify_reasons(finding.reasons), located
+        elif finding.cause in failures:
+            yield (finding.cause, finding.severity), located
+        else:
+            content = finding.all_reasons or (finding.message, finding.hint)
+            yield (provider.address, provider.entry.version, finding.code, finding.severity, content), located
+
+
+def _iter_coverage_warnings(result: RunResult) -> Iterator[LocatedFinding]:
+    for file in result.files:
+        if file.review is not None:
+            for provider in file.review.providers:
+                for finding in iter_coverage_findings(file.review, provider):
+                    if finding.code not in {problem.code for problem in provider.problems}:
+                        yield LocatedFinding(file=file, provider=provider, finding=finding)
+
+
+def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
+    if result.modules is None:
+        return
+    from lockwarden.core.reports.model.module_findings import findings_of_modules
+
+    for located in findings_of_modules(result.modules):
+        finding = located.finding
+        yield ReportDiagnostic(
+            severity=finding.severity,
+            code=finding.code,
+            message=f"{located.release}: {finding.message}" if located.name else finding.message,
+            locations=(Location(located.path, finding.line, finding.source_line),),
+            notes=(f"source: {located.source}",) if located.source else (),
+            hints=(finding.hint,) if finding.hint else (),
+        )
+
+
+class _DiagnosticBuilder:
+    def __init__(self, result: RunResult, names: ProviderNames, *, verbose: bool) -> None:
+        self._names = names
+        self._verbose = verbose
+        self._lines = {file.path: file.review.lock_file.data.split(b"\n") for file in result.files if file.review}
+
+    def build(self, group: Sequence[LocatedFinding]) -> ReportDiagnostic:
+        """Merge a group of problems, of hashes, or of one failure and the hashes that it left unchecked."""
+        hashes = [located for located in group if located.finding.all_reasons]
+        problems = [located for located in group if not located.finding.all_reasons]
+        members = problems or hashes
+        first, finding = members[0], members[0].finding
+        limit = None if self._verbose else MOST_NAMED if finding.severity is Severity.ERROR else _MAX_EXAMPLES
+        hash_count = counted(len(hashes), "hash", "hashes")
+        if problems:
+            message = finding.message
+            notes = [f"{hash_count} left unchecked"] if hashes else []
+        else:
+            message = f"{hash_count} {_HASH_MESSAGES[ProblemCode.APPROVED if finding.approval else finding.code]}"
+            notes = [*self._name_ambiguous_hashes(hashes[:limit]), *self._explain_verdict(finding, len(hashes))]
+
+        providers = (located.provider for located in group if located.provider is not None)
+        releases = [
+            *dict.fromkeys(f"{self._names[provider.address]} {provider.entry.version}" for provider in providers)
+        ]
+        if len(releases) > 1:
+            notes.append(f"affects {len(releases)} providers: {summarize_names(releases, limit)}")
+        elif releases and releases[0] not in message:
+            message = f"{releases[0]}: {message}"
+
+        locations = [*dict.fromkeys(map(self._locate, members))]
+        if omitted := len(locations) - len(locations[:limit]):
+            files = counted(len({location.path for location in locations}), "file")
+            notes.append(f"{len(locations)} locations in {files} ({omitted} more with `-v`)")
+        return ReportDiagnostic(
+            severity=finding.severity,
+            code=finding.code,
+            message=message,
+            locations=tuple(_drop_repeated_source(locations[:limit], finding.severity)),
+            notes=tuple(dict.fromkeys(notes)),
+            hints=(finding.hint,) if finding.hint else tuple(self._iter_hash_hints(hashes[0])) if hashes else (),
+            from_loading=first.file.unreadable,
+        )
+
+    def _locate(self, located: LocatedFinding) -> Location:
+        line, source = located.finding.line, located.finding.source_line
+        if line is not None and not source:
+            source = b"".join(self._lines.get(located.path, [])[line - 1 : line]).decode("utf-8", "surrogateescape")
+        return Location(located.path, line, shortened(source.rstrip().expandtabs(4), _MAX_SOURCE_LENGTH))
+
+    def _name_ambiguous_hashes(self, hashes: Sequence[LocatedFinding]) -> Iterator[str]:
+        """Name the hashes that their source line does not identify, as in a one-line list."""
+        for located in hashes:
+            if self._locate(located).source_line.strip(' ",') != located.finding.subject:
+                yield f"hash: {located.finding.subject}"
+
+    def _explain_verdict(self, finding: Finding, hash_count: int) -> Iterator[str]:
+        # Unchecked hashes are grouped by their deciding reasons, so the other reasons may differ between them.
+        mixed = finding.code is ProblemCode.UNCHECKED and hash_count > 1
+        for reason in finding.reasons if mixed else finding.all_reasons:
+            if reason.tone is not Tone.ADVICE:
+                yield reason.text
+                yield from reason.evidence if self._verbose else ()
+
+    def _iter_hash_hints(self, located: LocatedFinding) -> Iterator[str]:
+        if located.finding.approval is None:
+            yield from (reason.text for reason in located.finding.all_reasons if reason.tone is Tone.ADVICE)
+        if located.finding.severity is Severity.ERROR and located.provider is not None:
+            path = f"./{located.path}" if located.path.startswith("-") else located.path
+            arguments = [self._names[located.provider.address], *([] if path == LOCK_FILE_NAME else [path])]
+            yield f"for the evidence, run `lockwarden check --explain {shlex.join(arguments)}`"
+
+
+def _drop_repeated_source(locations: Sequence[Location], severity: Severity) -> Iterator[Location]:
+    """Show each distinct source line of an error, and only the first of a warning or note."""
+    seen: set[str] = set()
+    for location in locations:
+        repeated = location.source_line in seen if severity is Severity.ERROR else bool(seen)
+        seen.add(location.source_line)
+        yield replace(location, source_line="") if repeated else location

@@ -1,0 +1,92 @@
+"""The report model that the text, Markdown and HTML formats render. Renderers must escape every string."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.severity import Severity
+
+
+class Mark(StrEnum):
+    """A status symbol. It also selects the colour."""
+
+    PASSED = "✓"
+    FAILED = "✗"
+    WARNING = "▲"
+    UNCHECKED = "?"
+    NOTE = "·"
+
+
+SEVERITY_MARKS: Final = {Severity.ERROR: Mark.FAILED, Severity.WARNING: Mark.WARNING, Severity.NOTE: Mark.NOTE}
+
+
+class Location(Struct, frozen=True):
+    path: str
+    line: int | None = None
+    source_line: str = ""
+
+    def __str__(self) -> str:
+        return self.path if self.line is None else f"{self.path}:{self.line}"
+
+
+class ReportDiagnostic(Struct, frozen=True, kw_only=True):
+    """One problem, with the locations that it affects."""
+
+    severity: Severity
+    code: ProblemCode | None
+    message: str
+    locations: tuple[Location, ...] = ()
+    notes: tuple[str, ...] = ()
+    hints: tuple[str, ...] = ()
+    from_loading: bool = False
+    """Commands print these to stderr before the audit starts, so the text report does not repeat them."""
+
+    @property
+    def label(self) -> str:
+        return self.severity if self.code is None else f"{self.severity}[{self.code}]"
+
+    @property
+    def footnotes(self) -> tuple[tuple[str, str], ...]:
+        """The notes and hints as `(label, text)`."""
+        return (*(("note", note) for note in self.notes), *(("help", hint) for hint in self.hints))
+
+
+class Item(Struct, frozen=True):
+    """A list entry, such as a provider or a lock file."""
+
+    name: str
+    columns: tuple[str, ...] = ()
+    mark: Mark | None = None
+    details: tuple[str, ...] = ()
+    table: tuple[tuple[str, ...], ...] = ()
+    """The first row is the header."""
+
+
+class Section(Struct, frozen=True):
+    title: str
+    items: tuple[Item, ...]
+    collapsed: bool = False
+    """Whether a format may hide the items until the reader expands them."""
+
+
+class Conclusion(Struct, frozen=True):
+    """The last line of a report."""
+
+    mark: Mark
+    label: str
+    text: str
+
+
+class Report(Struct, frozen=True, kw_only=True):
+    """The parts of a report, in display order."""
+
+    overview: tuple[Section, ...] = ()
+    diagnostics: tuple[ReportDiagnostic, ...]
+    details: tuple[Section, ...] = ()
+    context: tuple[str, ...] = ()
+    """The policy, approvals, evidence bundle and CLI configuration that were used."""
+    conclusion: Conclusion
