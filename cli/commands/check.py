@@ -1,4 +1,4 @@
-"""`lockwarden check`: the audit without a screen."""
+"""`lockwarden check`: run a non-interactive audit."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from lockwarden.core.values.versions import Version
 
 MODULE: Final = "module."
-"""What `--explain` is begun with for a module."""
+"""Prefix of an `--explain` argument that names a module call."""
 
 
 def check(
@@ -48,17 +48,17 @@ def check(
     with_modules: bool = False,
     journals: tuple[str, ...] = (),
 ) -> int:
-    """Audit the lock files, write the report to stdout and return the exit code.
+    """Audit the lock files, print the report and return the exit code.
 
-    Raises InputError for options, and for a policy, approvals, a base or a journal that cannot be used; SaveError for a
-    report's file.
+    Raises InputError for invalid options, policy, approvals, base or journal, and SaveError if a report file cannot be
+    written.
     """
     options = options_here(given, paths, recursive=recursive)
-    wanted = tuple(report_file(report, REPORTS) for report in reports)
+    report_files = tuple(report_file(report, REPORTS) for report in reports)
     if explain is not None:
         _check_explainable(explain, form, with_modules=with_modules)
     if journals and not verbose and explain is None:
-        raise InputError("--journal is told of with --verbose or --explain alone", hint="add -v")
+        raise InputError("`--journal` requires `--verbose` or `--explain`", hint="add `-v`")
     journal = journaled(journals)
     runtime = process_runtime(options, paths, recursive=recursive)
     _, options, runtime = with_evidence(given, options, runtime, with_modules=with_modules)
@@ -71,19 +71,19 @@ def check(
         on_loaded=_print_load_problems,
         run_step=run_watched,
     )
-    forms = {form, *(file.form for file in wanted)}
-    told_of = explain is not None or (verbose and not forms.isdisjoint({"text", "json"}))
-    kept = _kept_packages(result, options, runtime, journal) if told_of else ()
+    formats = {form, *(file.form for file in report_files)}
+    show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
+    rereleases = _kept_packages(result, options, runtime, journal) if show_rereleases else ()
     if explain is None:
-        told = in_form(result, form, verbose=verbose, kept=kept)
+        output = in_form(result, form, verbose=verbose, kept=rereleases)
     else:
-        told = _explained(result, explain, form, kept)
+        output = _explained(result, explain, form, rereleases)
     if form == "text":
-        show(told, result)
+        show(output, result)
     else:
-        out(told)
-    for file in wanted:
-        file.write(in_form(result, file.form, verbose=verbose, kept=kept if verbose else ()))
+        out(output)
+    for file in report_files:
+        file.write(in_form(result, file.form, verbose=verbose, kept=rereleases if verbose else ()))
     return int(result.exit_code)
 
 
@@ -93,7 +93,7 @@ def _print_load_problems(loaded: LoadedFiles) -> None:
 
 
 def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerelease] = ()) -> str:
-    """The report in one of the forms; only the one that is asked for is imported."""
+    """Render the report, importing only the requested renderer."""
     match form:
         case "json":
             from lockwarden.core.reports.json.report import json_report
@@ -107,16 +107,16 @@ def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerel
             from lockwarden.core.git.paths import folder_with_git
             from lockwarden.core.reports.sarif import rooted, sarif_report
 
-            here = Path.cwd()
-            # Whoever runs it from outside means the repository of what is named.
-            found = (folder_with_git(here / each) for each in (LOCK_FILE_NAME, *(file.path for file in result.files)))
-            root = next((path for path in found if path is not None), None)
-            placed = (
+            cwd = Path.cwd()
+            # When run outside a repository, use the repository that contains the lock files.
+            roots = (folder_with_git(cwd / name) for name in (LOCK_FILE_NAME, *(file.path for file in result.files)))
+            root = next((path for path in roots if path is not None), None)
+            relative_result = (
                 result
                 if root is None
-                else rooted(result, os.path.realpath(root), os.path.realpath(here), _without_links)
+                else rooted(result, os.path.realpath(root), os.path.realpath(cwd), _without_links)
             )
-            return sarif_report(placed, version=__version__)
+            return sarif_report(relative_result, version=__version__)
         case "junit":
             from lockwarden.core.reports.junit import junit_report
 
@@ -126,13 +126,13 @@ def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerel
 
 
 def _without_links(path: str) -> str:
-    """A path whose folders are those that its links lead to; what lies there may be a link itself, as git has it."""
-    folder, name = os.path.split(path)
-    return str(Path(os.path.realpath(folder), name)) if name.strip(".") else os.path.realpath(path)
+    """Resolve symlinks in the parent directories only, because Git tracks a final symlink as a file."""
+    directory, name = os.path.split(path)
+    return str(Path(os.path.realpath(directory), name)) if name.strip(".") else os.path.realpath(path)
 
 
 def journaled(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:
-    """The lines of the journals that were named. Raises InputError for one that cannot be used."""
+    """Read backfill journals. Raises InputError for an invalid one."""
     if not journals:
         return ()
     from lockwarden.core.backfill.journals import journaled
@@ -143,7 +143,7 @@ def journaled(journals: tuple[str, ...]) -> tuple[JournalLine, ...]:
 def _kept_packages(
     result: RunResult, options: AuditOptions, runtime: Runtime, journal: Sequence[JournalLine]
 ) -> tuple[Rerelease, ...]:
-    """The packages of earlier runs whose hashes are locked, and that nothing vouches for now."""
+    """Find previously seen packages that match locked hashes which no source confirms now."""
     if not any(row.objects for review in result.reviews for provider in review.providers for row in provider.rows):
         return ()
     from lockwarden.core.compare.rerelease_search import find_rereleases
@@ -160,9 +160,9 @@ def _told_of(kept: Sequence[Rerelease]) -> str:
 
 
 def _explained(result: RunResult, text: str, form: str, kept: Sequence[Rerelease] = ()) -> str:
-    """The whole reasoning about one provider or module, as lines, or about a provider as JSON.
+    """Render `--explain` for a provider (text or JSON) or a module (text).
 
-    Raises InputError when not just one is meant.
+    Raises InputError if the name is unknown or ambiguous.
     """
     if text.startswith(MODULE):
         return _explained_module(result, text.removeprefix(MODULE))
@@ -172,22 +172,22 @@ def _explained(result: RunResult, text: str, form: str, kept: Sequence[Rerelease
     from lockwarden.core.reports.text.rereleases import rerelease_lines
 
     address = _meant(result, text)
-    told: dict[str, list[str]] = {}
+    lines_by_path: dict[str, list[str]] = {}
     for file in result.files:
         if file.review is not None and file.review.lock_file.entry(address) is not None:
-            held = f"  Held against: {standards_line(file.review.standards)}"
-            own = [
+            policy_line = f"  Policy: {standards_line(file.review.standards)}"
+            matching = [
                 rerelease
                 for rerelease in kept
                 if (rerelease.address, rerelease.version) == _release(file.review, address)
             ]
-            anew = ["", *rerelease_lines(own)] if own else []
-            told[file.path] = [*explained(file.review, address), *anew, held]
+            history = ["", *rerelease_lines(matching)] if matching else []
+            lines_by_path[file.path] = [*explained(file.review, address), *history, policy_line]
     if form == "json":
-        return json_explanation(told, address, result.exit_code, version=__version__)
+        return json_explanation(lines_by_path, address, result.exit_code, version=__version__)
     lines: list[str] = []
-    for path, of_file in told.items():
-        lines += [*([""] if lines else []), f"{path}:", *of_file]
+    for path, file_lines in lines_by_path.items():
+        lines += [*([""] if lines else []), f"{path}:", *file_lines]
     return shown(lines)
 
 
@@ -196,13 +196,13 @@ def _release(review: Review, address: ProviderAddress) -> tuple[ProviderAddress,
 
 
 def _check_explainable(text: str, form: str, *, with_modules: bool) -> None:
-    """Raises InputError for what nothing can be told of, before anything is asked."""
+    """Raise InputError for an invalid `--explain` argument, before any network request."""
     if not text.startswith(MODULE):
         ProviderAddress.parse(text)
     elif not with_modules or form == "json":
         raise InputError(
-            f"“{text}” is a module, and those are explained with --modules, as text",
-            hint="the JSON report has all of every call",
+            f"explaining the module “{text}” requires `--modules` and text output",
+            hint="use `--modules --format text`, or omit `--explain` to get every module call in the JSON report",
         )
 
 
@@ -212,24 +212,24 @@ def _explained_module(result: RunResult, key: str) -> str:
     lines = list(explained_calls(() if result.modules is None else result.modules.listings, key))
     if not lines:
         raise InputError(
-            f"no configuration here calls a module “{key}”",
-            hint="the name begins with those of the calls that lead there, as in module.network.subnets",
+            f"no module call named “{key}” was found",
+            hint="for a nested module, include its parent calls, for example `module.network.subnets`",
         )
     return shown(lines)
 
 
 def _meant(result: RunResult, text: str) -> ProviderAddress:
-    """The provider that an address, or its last parts, stands for among those of the lock files."""
-    known = sorted(
+    """Resolve a full or abbreviated address to one of the locked providers."""
+    locked = sorted(
         {provider.address for file in result.files if file.review for provider in file.review.providers}, key=str
     )
     full = ProviderAddress.parse(text)
-    found = [full] if full in known else [address for address in known if f"/{address}".endswith(f"/{text}")]
-    if len(found) == 1:
-        return found[0]
-    if found:
-        raise InputError(f"“{text}” may be {' or '.join(map(str, found))}", hint="write the whole address")
-    listed = ", ".join(map(str, known))
+    matches = [full] if full in locked else [address for address in locked if f"/{address}".endswith(f"/{text}")]
+    if len(matches) == 1:
+        return matches[0]
+    if matches:
+        raise InputError(f"“{text}” is ambiguous: {' or '.join(map(str, matches))}", hint="use the full address")
+    listed = ", ".join(map(str, locked))
     raise InputError(
-        f"no lock file here has {full}", hint=f"it has {listed}" if known else "it locks no provider at all"
+        f"{full} is not in any lock file", hint=f"choose one of {listed}" if locked else "no providers are locked"
     )

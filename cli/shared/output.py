@@ -1,4 +1,4 @@
-"""The two ways out of a command: results to stdout, everything else to stderr; safe for terminals and CI logs."""
+"""Write results to stdout and diagnostics to stderr, safely for terminals and CI logs."""
 
 from __future__ import annotations
 
@@ -20,29 +20,28 @@ if TYPE_CHECKING:
     from lockwarden.core.workspace.lock_files import Loaded
 
 COLOUR_SAID = "lockwarden.colour"
-"""Under this name the command line keeps what was said of colours, in click's context."""
 _SIGNS_SAID = "lockwarden.signs"
 
 
 def make_tolerant() -> None:
-    """Let characters that the terminal's encoding lacks be spelled out instead of ending the program."""
+    """Escape characters that the output encoding lacks instead of raising an error."""
     for stream in (sys.stdout, sys.stderr):
         if hasattr(stream, "reconfigure"):
             stream.reconfigure(errors="backslashreplace")
 
 
 def out(text: str) -> None:
-    """Write a finished text to stdout. Whoever has stopped reading is no error: the exit code still tells.
+    """Write text unchanged. A broken pipe is ignored, so the exit code still reflects the result.
 
-    Raises OSError when it cannot be written for another reason, such as a full disk.
+    Raises OSError for other failures, such as a full disk.
     """
     _write(sys.stdout, text)
 
 
 def show(text: str, result: RunResult | None = None) -> None:
-    """Write a finished text for people to stdout: coloured, wrapped and in ASCII where that is right there.
+    """Write text to stdout with the colours, wrapping and glyphs that it supports.
 
-    Where it is the report of a `result`, its first lines are coloured by their answers. Raises OSError as `out` does.
+    Pass `result` to colour the report's status lines. Raises OSError like `write_stdout`.
     """
     from lockwarden.core.reports.text.styling import heads_of, on_page
 
@@ -50,22 +49,21 @@ def show(text: str, result: RunResult | None = None) -> None:
 
 
 def page() -> Page:
-    """Where text for people goes to on stdout."""
     from lockwarden.core.reports.text.styling import LineWidth, Page
     from lockwarden.core.system.environment import environment
     from lockwarden.core.values.terminals import signs_for, wants_colours
 
-    outlet = outlet_of(sys.stdout)
+    stream_info = outlet_of(sys.stdout)
     environ = environment()
     return Page(
-        colours=wants_colours(_said(), environ, outlet),
-        signs=signs_for(_signs_said(), environ, outlet),
-        lines=None if outlet.columns is None else LineWidth(outlet.columns, cells),
+        colours=wants_colours(_said(), environ, stream_info),
+        signs=signs_for(_signs_said(), environ, stream_info),
+        lines=None if stream_info.columns is None else LineWidth(stream_info.columns, cells),
     )
 
 
 def cells(text: str) -> int:
-    """The cells that a text takes on the terminal, by the same rule as on the screen."""
+    """Return the width in terminal cells, measured as in the TUI."""
     if text.isascii():
         return len(text)
     from rich.cells import cell_len
@@ -74,7 +72,6 @@ def cells(text: str) -> int:
 
 
 def outlet_of(stream: TextIO | None) -> Outlet:
-    """What a stream leads to."""
     import shutil
 
     from lockwarden.core.values.terminals import Outlet
@@ -83,14 +80,14 @@ def outlet_of(stream: TextIO | None) -> Outlet:
         return Outlet()
     try:
         terminal, mode = stream.isatty(), os.fstat(stream.fileno()).st_mode
-    except (OSError, ValueError):  # closed, or none of the system's
+    except (OSError, ValueError):  # Closed, or has no file descriptor.
         terminal, mode = False, 0
     columns = shutil.get_terminal_size().columns if terminal else None
     return Outlet(terminal=terminal, file=stat.S_ISREG(mode), encoding=stream.encoding or "utf-8", columns=columns)
 
 
 def let_output_know(settings: UserSettings) -> None:
-    """Let what the user has set of colours and signs count for the command that runs."""
+    """Apply the user's colour and glyph settings to the current command."""
     context = click.get_current_context(silent=True)
     if context is not None and settings.color is not None:
         context.meta.setdefault(COLOUR_SAID, settings.color)
@@ -99,24 +96,24 @@ def let_output_know(settings: UserSettings) -> None:
 
 
 def _said() -> When | None:
-    """What the command line, or else the settings, say of colours."""
+    """Return the value of `--color`, or of the setting if the option is absent."""
     from lockwarden.core.values.terminals import When
 
-    said = _meta(COLOUR_SAID)
-    return None if said is None else When(said)
+    value = _meta(COLOUR_SAID)
+    return None if value is None else When(value)
 
 
 def _signs_said() -> Signs | None:
     from lockwarden.core.values.terminals import Signs
 
-    said = _meta(_SIGNS_SAID)
-    return None if said is None else Signs(said)
+    value = _meta(_SIGNS_SAID)
+    return None if value is None else Signs(value)
 
 
 def _meta(name: str) -> str | None:
     context = click.get_current_context(silent=True)
-    said = None if context is None else context.meta.get(name)
-    return said if isinstance(said, str) else None
+    value = None if context is None else context.meta.get(name)
+    return value if isinstance(value, str) else None
 
 
 def _write(stream: TextIO | None, text: str) -> None:
@@ -126,28 +123,27 @@ def _write(stream: TextIO | None, text: str) -> None:
         stream.write(text)
         stream.flush()
     except OSError as error:
-        # Python flushes once more at its end and would complain; what is left goes nowhere.
+        # Discard buffered output, or Python's final flush would fail again.
         os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())
         if not isinstance(error, BrokenPipeError):
             raise
 
 
 def complain(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ") -> None:
-    """Write one sentence, and what to do about it, to stderr."""
+    """Write a message and an optional hint to stderr."""
     from lockwarden.core.values.terminals import Signs, in_ascii
 
     lines = [f"{prefix}{message}", *([f"  hint: {hint}"] if hint else [])]
-    told = "".join(f"{printed(line)}\n" for line in lines)
-    begin = printed(prefix)
-    if coloured_stderr() and told.startswith(begin):
+    text = "".join(f"{printed(line)}\n" for line in lines)
+    escaped_prefix = printed(prefix)
+    if coloured_stderr() and text.startswith(escaped_prefix):
         from lockwarden.core.reports.text.styling import severity_inked
 
-        told = severity_inked(begin) + told.removeprefix(begin)
-    _write(sys.stderr, in_ascii(told) if signs_of_stderr() is Signs.ASCII else told)
+        text = severity_inked(escaped_prefix) + text.removeprefix(escaped_prefix)
+    _write(sys.stderr, in_ascii(text) if signs_of_stderr() is Signs.ASCII else text)
 
 
 def coloured_stderr() -> bool:
-    """Whether what goes to stderr is coloured."""
     from lockwarden.core.system.environment import environment
     from lockwarden.core.values.terminals import wants_colours
 
@@ -155,7 +151,6 @@ def coloured_stderr() -> bool:
 
 
 def signs_of_stderr() -> Signs:
-    """Which signs can be shown on stderr."""
     from lockwarden.core.system.environment import environment
     from lockwarden.core.values.terminals import signs_for
 
@@ -163,22 +158,21 @@ def signs_of_stderr() -> Signs:
 
 
 def on_terminal() -> bool:
-    """Whether a person sits in front of it, so that a screen can be drawn and keys can be read."""
+    """Return whether stdin and stdout are both terminals."""
     streams = (sys.stdin, sys.stdout)
     return all(stream is not None and stream.isatty() for stream in streams)
 
 
 def complain_of(loaded: Iterable[Loaded]) -> None:
-    """Tell on stderr why files cannot be read: every problem on a line of its own, with file and line where known."""
-    for each in loaded:
-        if each.lock_file is not None:
+    """Print the problems of unreadable lock files to stderr."""
+    for file in loaded:
+        if file.lock_file is not None:
             continue
-        for problem in each.problems:
-            place = "lockwarden" if problem.line is None else f"{each.path}:{problem.line}"
-            complain(problem.message, hint=problem.hint, prefix=f"{place}: {problem.severity}: ")
+        for problem in file.problems:
+            location = "lockwarden" if problem.line is None else f"{file.path}:{problem.line}"
+            complain(problem.message, hint=problem.hint, prefix=f"{location}: {problem.severity}: ")
 
 
 def tell_left_out(left_out: Iterable[LeftOut]) -> None:
-    """Tell on stderr what a search did not look at."""
-    for each in left_out:
-        complain(each.message, prefix="lockwarden: note: ")
+    for skipped in left_out:
+        complain(skipped.message, prefix="lockwarden: note: ")
