@@ -42,6 +42,7 @@ def check(
     *,
     form: str,
     verbose: bool,
+    quiet: bool = False,
     reports: tuple[str, ...] = (),
     explain: str | None = None,
     recursive: bool = False,
@@ -75,11 +76,11 @@ def check(
     show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
     rereleases = _kept_packages(result, options, runtime, journal) if show_rereleases else ()
     if explain is None:
-        output = in_form(result, form, verbose=verbose, kept=rereleases)
+        output = in_form(result, form, verbose=verbose, quiet=quiet, kept=rereleases)
     else:
         output = _explained(result, explain, form, rereleases)
     if form == "text":
-        show(output, result)
+        show(output)
     else:
         out(output)
     for file in report_files:
@@ -92,7 +93,7 @@ def _print_load_problems(loaded: LoadedFiles) -> None:
     tell_left_out(loaded.left_out)
 
 
-def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerelease] = ()) -> str:
+def in_form(result: RunResult, form: str, *, verbose: bool, quiet: bool = False, kept: Sequence[Rerelease] = ()) -> str:
     """Render the report, importing only the requested renderer."""
     match form:
         case "json":
@@ -102,7 +103,7 @@ def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerel
         case "markdown":
             from lockwarden.core.reports.markdown.report import markdown_report
 
-            return markdown_report(result)
+            return markdown_report(result, verbose=verbose, quiet=quiet)
         case "sarif":
             from lockwarden.core.git.paths import folder_with_git
             from lockwarden.core.reports.sarif import rooted, sarif_report
@@ -122,7 +123,7 @@ def in_form(result: RunResult, form: str, *, verbose: bool, kept: Sequence[Rerel
 
             return junit_report(result)
         case _:
-            return text_report(result, every_hash=verbose) + _told_of(kept)
+            return text_report(result, every_hash=verbose, quiet=quiet, rereleases=kept)
 
 
 def _without_links(path: str) -> str:
@@ -149,14 +150,6 @@ def _kept_packages(
     from lockwarden.core.compare.rerelease_search import find_rereleases
 
     return run_to_end(find_rereleases(result.reviews, options, runtime, journal))
-
-
-def _told_of(kept: Sequence[Rerelease]) -> str:
-    if not kept:
-        return ""
-    from lockwarden.core.reports.text.rereleases import rerelease_lines
-
-    return shown(["", *rerelease_lines(kept)])
 
 
 def _explained(result: RunResult, text: str, form: str, kept: Sequence[Rerelease] = ()) -> str:

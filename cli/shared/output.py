@@ -38,14 +38,14 @@ def out(text: str) -> None:
     _write(sys.stdout, text)
 
 
-def show(text: str, result: RunResult | None = None) -> None:
+def show(text: str, _result: RunResult | None = None) -> None:
     """Write text to stdout with the colours, wrapping and glyphs that it supports.
 
-    Pass `result` to colour the report's status lines. Raises OSError like `write_stdout`.
+    Raises OSError like `write_stdout`.
     """
-    from lockwarden.core.reports.text.styling import heads_of, on_page
+    from lockwarden.core.reports.text.styling import on_page
 
-    out(on_page(text, page(), None if result is None else heads_of(result)))
+    out(on_page(text, page()))
 
 
 def page() -> Page:
@@ -137,9 +137,9 @@ def complain(message: str, *, hint: str = "", prefix: str = "lockwarden: error: 
     text = "".join(f"{printed(line)}\n" for line in lines)
     escaped_prefix = printed(prefix)
     if coloured_stderr() and text.startswith(escaped_prefix):
-        from lockwarden.core.reports.text.styling import severity_inked
+        from lockwarden.core.reports.text.styling import style_severity_prefix
 
-        text = severity_inked(escaped_prefix) + text.removeprefix(escaped_prefix)
+        text = style_severity_prefix(escaped_prefix) + text.removeprefix(escaped_prefix)
     _write(sys.stderr, in_ascii(text) if signs_of_stderr() is Signs.ASCII else text)
 
 

@@ -45,7 +45,7 @@ def build_report(
         return Report(diagnostics=tuple(important), conclusion=conclusion)
     details = (
         Section("Unsaved decisions", tuple(_list_decisions(result, names))),
-        Section("", tuple(_summarize_new_hashes(result, names, verbose=verbose))),
+        Section("New hashes", tuple(_summarize_new_hashes(result, names, verbose=verbose))),
         Section("Drift between lock files", tuple(_list_drift(result, names, verbose=verbose))),
         *(_iter_verbose_sections(result, rereleases) if verbose else ()),
     )
@@ -77,7 +77,7 @@ def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: b
         if row.verdict is Verdict.NEW
     ]
     if releases:
-        hashes = counted(len(releases), "new hash", "new hashes")
+        hashes = counted(len(releases), "hash", "hashes")
         providers = summarize_names([*dict.fromkeys(releases)], None if verbose else 3)
         yield Item(f"To add {hashes} for {providers}, run `lockwarden lock` with the same options.")
 

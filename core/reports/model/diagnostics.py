@@ -135,7 +135,7 @@ class _DiagnosticBuilder:
         ]
         if len(releases) > 1:
             notes.append(f"affects {len(releases)} providers: {summarize_names(releases, limit)}")
-        elif releases and releases[0] not in message:
+        elif releases and first.release not in message:
             message = f"{releases[0]}: {message}"
 
         locations = [*dict.fromkeys(map(self._locate, members))]

@@ -62,7 +62,8 @@ def _counts(listing: ModuleListing) -> str:
 def _call_lines(listed: ListedCall) -> Iterator[str]:
     call, classified = listed.call, listed.classified
     kind = f", {classified.kind}" if classified.kind and classified.kind != classified.pinning else ""
-    yield f"  {GLYPHS[classified.pinning]} {call.path}:{call.line}  {call_name(listed)}  {classified.pinning.label}{kind}"
+    location = f"{call.path}:{call.line}"
+    yield f"  {GLYPHS[classified.pinning]} {location}  {call_name(listed)}  {classified.pinning.label}{kind}"
     if call.source:
         version = f"  version {shortened(call.version, _LONGEST)}" if call.version else ""
         yield f"      {redacted_source(call.source)}{version}"

@@ -30,7 +30,6 @@ class Style(StrEnum):
     BOLD = "1"
 
 
-SEVERITY_STYLES: Final = {Severity.ERROR: (Style.RED,), Severity.WARNING: (Style.YELLOW,), Severity.NOTE: ()}
 SYMBOL_STYLES: Final[dict[str, tuple[Style, ...]]] = {
     "✗": (Style.RED,),
     "?": (Style.YELLOW,),
@@ -111,7 +110,15 @@ def render_blocks(blocks: Iterable[Line | Table], page: Page) -> str:
     return in_ascii(text) if page.signs is Signs.ASCII else text
 
 
-def apply_styles(text: str, styles: tuple[Style, ...]) -> str:
+def style_severity_prefix(prefix: str) -> str:
+    """Colour the severity in a `location: severity: ` prefix."""
+    for severity, style in ((Severity.ERROR, Style.RED), (Severity.WARNING, Style.YELLOW)):
+        if prefix.endswith(f"{severity}: "):
+            return prefix.removesuffix(f"{severity}: ") + _apply_styles(f"{severity}:", (style,)) + " "
+    return prefix
+
+
+def _apply_styles(text: str, styles: tuple[Style, ...]) -> str:
     return f"\x1b[{';'.join(styles)}m{text}\x1b[0m" if styles else text
 
 
@@ -122,7 +129,7 @@ def _render_line(line: Line, width: LineWidth | None, *, colours: bool) -> str:
     if line.wrap and width is not None and width.cells(text) > width.width:
         hanging = end + 1 if 0 < len(label) <= len("= note:") else line.indent + 2
         text = inert("\n".join(_wrap(text[:end], text[end:], hanging, width)))
-    return text[: line.indent] + apply_styles(label, line.styles) + text[end:] if colours else text
+    return text[: line.indent] + _apply_styles(label, line.styles) + text[end:] if colours else text
 
 
 def _wrap(prefix: str, text: str, hanging: int, width: LineWidth) -> Iterator[str]:
