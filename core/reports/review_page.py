@@ -12,9 +12,9 @@ from html import escape
 from typing import Final
 
 from lockwarden.core.reports.html_text import source_of
-from lockwarden.core.reports.model.builder import build_report
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Mark, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values.printable import reveal
 
 MAX_ROWS: Final = 20_000

@@ -6,10 +6,10 @@ from typing import Final
 
 from lockwarden.core.reports.markdown.escaping import code, prose, table_row
 from lockwarden.core.reports.markdown.page import MarkdownPage, Rank
-from lockwarden.core.reports.model.builder import build_report
 from lockwarden.core.reports.model.limits import first_of
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Item, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values.severity import Severity
 
 LIMIT: Final = 60_000

@@ -1,1 +1,1 @@
-"""The plain-text report."""
+"""The content of human-readable reports, and its plain-text rendering."""

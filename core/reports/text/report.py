@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 from typing import TYPE_CHECKING, Final
 
-from lockwarden.core.reports.model.builder import build_report
 from lockwarden.core.reports.model.report import SEVERITY_MARKS, Report, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.styling import PLAIN, SYMBOL_STYLES, Line, Style, StyledText, Table, render_blocks
 from lockwarden.core.values.printable import printed
 

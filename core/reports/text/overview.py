@@ -68,7 +68,7 @@ def _summarize_file(file: FileResult) -> Item:
     if file.review is None:
         return Item(file.path, (file.checked or "cannot be read",), EXIT_MARKS[file.exit_code])
     providers = file.review.providers
-    counts = {verdict: count for verdict, count in file.review.counts.items() if verdict is not Verdict.OFFERED}
+    counts = {**file.review.counts, Verdict.OFFERED: 0}
     verdicts = ", ".join(verdict_counts(counts, sum(provider.approved for provider in providers)))
     columns = counted(len(providers), "provider"), f"hashes: {verdicts or 'none checked'}"
     return Item(file.path, columns, EXIT_MARKS[file.exit_code])

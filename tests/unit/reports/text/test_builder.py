@@ -30,11 +30,11 @@ from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.markdown.escaping import prose
 from lockwarden.core.reports.markdown.report import LIMIT, markdown_report
-from lockwarden.core.reports.model.builder import build_report
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.report import Location
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.review_page import review_page
+from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.report import text_report
 from lockwarden.core.reports.text.styling import Line, LineWidth, Page, Style, StyledText, Table, on_page
 from lockwarden.core.review.review import Review

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from lockwarden.core.reports.model.conclusion import build_conclusion
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
-from lockwarden.core.reports.model.diagnostics import build_diagnostics
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers, summarize_names
-from lockwarden.core.reports.model.overview import build_overview
 from lockwarden.core.reports.model.policy_lines import standards_lines
 from lockwarden.core.reports.model.report import Item, Report, Section
 from lockwarden.core.reports.model.result import RunResult, UsedConfiguration
+from lockwarden.core.reports.text.conclusion import build_conclusion
+from lockwarden.core.reports.text.diagnostics import build_diagnostics
 from lockwarden.core.reports.text.drift import both_head, both_lines, drift_head, form_line
+from lockwarden.core.reports.text.overview import build_overview
 from lockwarden.core.review.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.rules import Verdict
