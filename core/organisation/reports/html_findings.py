@@ -71,7 +71,7 @@ def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRo
         HtmlColumn("Repositories", number=True),
     )
     caption = "Errors, warnings and incomplete checks. Each is listed once, with the repositories it affects."
-    rows = (_finding(finding, anchors) for finding in tables.findings)
+    rows = (_finding(finding, anchors) for finding in tables.grouped_findings)
     return table(
         "findings",
         "Findings",
@@ -87,6 +87,7 @@ def findings_section(tables: OrganisationTables, anchors: Anchors, room: TableRo
 def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
     finding = shared.finding
     severity = finding.severity
+    releases = folded(f"{len(shared.releases):,} releases", shared.releases)
     severity_badge = badge(SEVERITY_SIGNS[severity], severity.value, _SEVERITY_TONES[severity])
     if shared.subject and finding.reasons:
         message = element("p", foreign_code(shared.subject), foreign(f": {finding.reasons[0].text}"))
@@ -96,7 +97,7 @@ def _finding(shared: SharedFinding, anchors: Anchors) -> Row:
         cells=(
             Cell(content=severity_badge, sort=str(list(Severity).index(severity))),
             Cell(content=words(finding.name), head=True),
-            Cell(content=NOTHING if shared.address is None else address_of(shared.address)),
+            Cell(content=releases if shared.address is None else address_of(shared.address)),
             Cell(content=NOTHING if shared.version is None else foreign_code(str(shared.version))),
             Cell(content=together(message, folded("Cause and fix", first_of(finding.lines, _REASONS)))),
             where_cell(shared.where, anchors),

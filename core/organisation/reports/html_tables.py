@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.organisation.reports.messages import amount
 from lockwarden.core.organisation.reports.shared_findings import Where
-from lockwarden.core.reports.html_text import NOTHING, Html, element, foreign_code, foreign_path, together, words
+from lockwarden.core.reports.html_text import NOTHING, Html, element, foreign_path, together, words
 from lockwarden.core.values.addresses import ProviderAddress
 
 MOST_NAMES: Final = 2_000
@@ -171,7 +171,11 @@ def where_cell(where: Sequence[Where], anchors: Anchors) -> Cell:
 
 def _places(label: str, places: Sequence[Where], anchors: Anchors) -> Html:
     paths = [
-        foreign_code(location.path if location.line is None else f"{location.path}:{location.line}")
+        element(
+            "code",
+            foreign_path(location.path if location.line is None else f"{location.path}:{location.line}"),
+            class_="path",
+        )
         for location in places[:_MOST_PATHS]
     ]
     if len(places) > _MOST_PATHS:

@@ -40,7 +40,7 @@ def markdown_organisation(tables: OrganisationTables, *, limit: int = LIMIT) -> 
         prose(answers_line(tables)),
     ]
     page.section(head, rank=Rank.ANSWER)
-    errors = [finding for finding in tables.findings if finding.finding.severity is Severity.ERROR]
+    errors = [finding for finding in tables.grouped_findings if finding.finding.severity is Severity.ERROR]
     _list(page, "Findings", map(_finding, errors), len(errors), rank=Rank.LOUD)
     _table(
         page,
@@ -49,7 +49,7 @@ def markdown_organisation(tables: OrganisationTables, *, limit: int = LIMIT) -> 
         [_repository(repository) for repository in tables.repositories],
         rank=Rank.LOUD,
     )
-    others = [finding for finding in tables.findings if finding.finding.severity is not Severity.ERROR]
+    others = [finding for finding in tables.grouped_findings if finding.finding.severity is not Severity.ERROR]
     _list(page, "Warnings, approvals and incomplete checks", map(_finding, others), len(others), rank=Rank.OPEN)
     _table(
         page,
@@ -108,6 +108,7 @@ def _finding(shared: SharedFinding) -> list[str]:
     lines = (
         f"- {SEVERITY_SIGNS[finding.severity]} **{prose(finding.name)}**{subject}: {prose(shared.message)}",
         *(f"  - {prose(line)}" for line in first_of(finding.lines, _REASONS)),
+        *([f"  - affects {len(shared.releases)} releases: {_names(shared.releases)}"] if shared.releases else []),
         f"  - {_names(shared.labels)}",
     )
     return list(lines)

@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from lockwarden.core.organisation.reports.inventory import ProviderUse
 from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryResult
-from lockwarden.core.organisation.reports.shared_findings import SharedFinding, shared_findings
+from lockwarden.core.organisation.reports.shared_findings import SharedFinding, group_by_cause, shared_findings
 from lockwarden.core.reports.model.policy_lines import standards_line
 from lockwarden.core.review.drift import Drift, DriftForm
 from lockwarden.core.review.exit_codes import ExitCode
@@ -115,6 +115,11 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
     def findings(self) -> tuple[SharedFinding, ...]:
         """Errors, then warnings and incomplete checks, then approved findings."""
         return shared_findings(self.result)
+
+    @cached_property
+    def grouped_findings(self) -> tuple[SharedFinding, ...]:
+        """The findings with each shared cause listed once. JSON keeps one finding per release."""
+        return tuple(group_by_cause(self.findings))
 
     @cached_property
     def drift(self) -> tuple[DriftRow, ...]:

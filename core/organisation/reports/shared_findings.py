@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceAnswer
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.reports.model.findings import Finding, file_findings, provider_findings, rank_of
@@ -40,6 +43,10 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     where: tuple[Where, ...]
     subject: str
     """The subject of the finding, or empty if `message` summarizes unchecked hashes."""
+    causes: frozenset[Cause | None] = frozenset()
+    """The failures that left the check incomplete. None stands for a reason that is not a source failure."""
+    releases: tuple[str, ...] = ()
+    """The affected releases, if this finding stands for one cause that several of them share."""
 
     @property
     def labels(self) -> tuple[str, ...]:
@@ -79,6 +86,33 @@ def shared_findings(result: OrganisationResult) -> tuple[SharedFinding, ...]:
     return tuple(sorted((group.shared() for group in groups.values()), key=_order))
 
 
+def group_by_cause(findings: Iterable[SharedFinding]) -> Iterator[SharedFinding]:
+    """Combine the warnings of one registry's releases that have the same cause, such as an outage."""
+    groups: dict[Hashable, list[SharedFinding]] = {}
+    for index, shared in enumerate(findings):
+        key: Hashable = index
+        if shared.address and shared.finding.severity is Severity.WARNING and shared.causes and all(shared.causes):
+            # With several causes, different codes may each describe a different one.
+            key = shared.address.hostname, shared.causes, shared.finding.code if len(shared.causes) > 1 else None
+        groups.setdefault(key, []).append(shared)
+    for group in groups.values():
+        releases = tuple(dict.fromkeys(shared.release for shared in group))
+        yield from group if len(releases) == 1 else (_combine(group, releases),)
+
+
+def _combine(group: Sequence[SharedFinding], releases: tuple[str, ...]) -> SharedFinding:
+    # The failure itself describes the cause best, followed by the reason of an unchecked hash.
+    lead = max(group, key=lambda shared: (shared.finding.cause is not None, bool(shared.finding.reasons)))
+    return replace(
+        lead,
+        address=None,
+        version=None,
+        message=lead.finding.reasons[0].text if lead.finding.reasons else lead.message,
+        where=tuple(dict.fromkeys(replace(location, line=None) for shared in group for location in shared.where)),
+        releases=releases,
+    )
+
+
 class _Told(Struct, frozen=True, kw_only=True):
     """A finding with the key that identifies its duplicates."""
 
@@ -87,6 +121,7 @@ class _Told(Struct, frozen=True, kw_only=True):
     entry: LockedProvider | None
     reasons: tuple[tuple[str, Reason], ...] = ()
     """Unchecked hashes and the reason for each."""
+    causes: frozenset[Cause | None] = frozenset()
 
 
 class _Known:
@@ -110,7 +145,7 @@ def _of_entry(provider: ProviderReview) -> Iterator[_Told]:
         if finding.code is ProblemCode.UNCHECKED:
             unchecked.append(finding)
         else:
-            yield _Told(key=_key(entry, finding), finding=finding, entry=entry)
+            yield _Told(key=_key(entry, finding), finding=finding, entry=entry, causes=_find_causes(provider, finding))
     if unchecked:
         reasons = tuple((finding.subject, finding.reasons[0]) for finding in unchecked)
         yield _Told(
@@ -118,7 +153,16 @@ def _of_entry(provider: ProviderReview) -> Iterator[_Told]:
             finding=unchecked[0],
             entry=entry,
             reasons=reasons,
+            causes=frozenset(reason.cause for _, reason in reasons),
         )
+
+
+def _find_causes(provider: ProviderReview, finding: Finding) -> frozenset[Cause | None]:
+    if finding.code is not ProblemCode.INCOMPLETE or provider.audit is None:
+        return frozenset({finding.cause})
+    results: list[SourceAnswer | PackageFacts] = [*provider.audit.source_answers]
+    results += [package for source in provider.audit.source_answers for package in source.packages]
+    return frozenset(result.cause for result in results if result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
 class _Collected:
@@ -139,7 +183,7 @@ class _Collected:
         if self._reasons:
             count = len(self._reasons)
             (reason, _), *others = Counter(self._reasons.values()).most_common()
-            more = f", and for {len(others)} other reasons" if others else ""
+            more = f" (and {len(others)} more)" if others else ""
             message = f"{count} {'hashes were' if count > 1 else 'hash was'} not checked: {reason}{more}"
         return SharedFinding(
             finding=self._first.finding,
@@ -148,6 +192,7 @@ class _Collected:
             message=message,
             subject="" if self._reasons else self._first.finding.subject,
             where=tuple(self._where),
+            causes=self._first.causes | {reason.cause for reason in self._reasons.values()},
         )
 
 

@@ -64,11 +64,14 @@ def _repositories(tables: OrganisationTables) -> Iterator[str]:
 
 
 def _findings(tables: OrganisationTables, severity: Severity) -> Iterator[str]:
-    for finding in tables.findings:
+    for finding in tables.grouped_findings:
         if finding.finding.severity is severity:
+            code = finding.finding.code
             subject = f" in {finding.release}" if finding.release else ""
-            yield f"{SEVERITY_SIGNS[severity]} {finding.finding.name}{subject}: {finding.message}"
+            yield f"{SEVERITY_SIGNS[severity]} {finding.finding.name}{subject}: {finding.message} [{code}]"
             yield from (f"    {line}" for line in first_of(finding.finding.lines, _REASONS))
+            if finding.releases:
+                yield f"    affects {len(finding.releases)} releases: {some_of(finding.releases, _NAMES)}"
             yield f"    {_held_by(finding)}"
 
 
