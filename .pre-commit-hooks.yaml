@@ -2,7 +2,7 @@
 # like an option and is also a path in the repository.
 - id: lockwarden
   name: lockwarden check
-  description: Audit the dependency lock file of OpenTofu and Terraform, and what the commit changes in it.
+  description: Verify changed Terraform and OpenTofu lock files and compare them with HEAD.
   entry: python -I -m lockwarden.cli check --names-follow --base HEAD
   args: [--]
   language: python
@@ -11,7 +11,7 @@
   minimum_pre_commit_version: 3.2.0
 - id: lockwarden-modules
   name: lockwarden check --modules
-  description: The same, with the modules that the configurations call, beside the module lock.
+  description: Verify lock files and check module sources against the module lock.
   entry: python -I -m lockwarden.cli check --modules --names-follow --base HEAD
   args: [--]
   language: python

@@ -1,39 +1,36 @@
 name: Lockwarden
-description: Audit the dependency lock file of OpenTofu and Terraform, and what a change does to it.
+description: Verify the hashes in Terraform and OpenTofu lock files and report how a pull request changes them.
 inputs:
   paths:
-    description: Lock files, or folders that have one, one a line.
+    description: Lock files or their directories, one per line.
     default: "."
   base:
     description: >-
-      Revision to review against, such as refs/remotes/origin/main or a whole commit ID. The checkout has to have it:
-      give actions/checkout a fetch-depth of 0, or fetch the revision. Default: the branch that the pull request is to be
-      merged into, or what the merge queue merges into; without one, the whole lock file is checked, by the standards in
-      the checkout.
+      Git revision to compare with, such as refs/remotes/origin/main or a full commit ID. It must be in the checkout, so
+      set fetch-depth to 0 in actions/checkout or fetch it yourself. Default: the base of the pull request or merge queue.
+      Without a base, the policy and approvals are read from the checkout.
     default: ${{ github.base_ref && format('refs/remotes/origin/{0}', github.base_ref) || github.event.merge_group.base_sha }}
   policy:
-    description: A policy file that the change cannot reach, instead of the one in the repository.
+    description: Policy file to use instead of the repository's. Keep it where a pull request cannot modify it.
     default: ""
   arguments:
-    description: More options of lockwarden check, one a line, such as --platform=linux_amd64.
+    description: Extra options for `lockwarden check`, one per line, such as --platform=linux_amd64.
     default: ""
   sarif-file:
-    description: Where to write the report as SARIF as well; best below runner.temp, where no change can put a file.
+    description: Also write a SARIF report to this path. Use runner.temp, which a pull request cannot modify.
     default: ""
   modules:
-    description: >-
-      Whether the modules that the configurations call are checked, too: what their sources mean today, beside the module
-      lock of the base.
+    description: Also check module sources against the base revision's module lock.
     default: "false"
   fail-open:
-    description: Whether the job may go on when something could not be checked (exit code 3). Findings always end it.
+    description: Pass the step even if verification was incomplete (exit code 3). Findings always fail it.
     default: "false"
   python-version:
-    description: The Python that Lockwarden runs on.
+    description: Python version to run Lockwarden with.
     default: "3.13"
 outputs:
   exit-code:
-    description: The exit code of lockwarden check, as the manual has it.
+    description: Exit code of `lockwarden check` (0 passed, 1 findings, 2 invalid input, 3 verification incomplete).
     value: ${{ steps.check.outputs.exit-code }}
 runs:
   using: composite
@@ -44,8 +41,8 @@ runs:
         update-environment: false
       id: python
     - name: Install Lockwarden
-      # Nothing here happens in the checkout, and Python takes no module from there: -I passes over the current folder and
-      # PYTHONPATH. Of pip's settings only those count that say where packages are; which bytes they have is pinned.
+      # Runs outside the untrusted checkout, and -I ignores the current directory and PYTHONPATH. Only pip's index and
+      # network settings are kept. Package contents are pinned by hash.
       shell: bash
       working-directory: ${{ runner.temp }}
       env:

@@ -5,19 +5,16 @@ Each command imports its implementation when it runs, which keeps `--help`, `--v
 
 from __future__ import annotations
 
+import os
+import shlex
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 import click
 
-from lockwarden.cli.definitions import audit as auditing_commands
-from lockwarden.cli.definitions import check as check_command
-from lockwarden.cli.definitions import config as about_commands
-from lockwarden.cli.definitions import modules as module_commands
-from lockwarden.cli.definitions import packages as package_commands
-from lockwarden.cli.definitions import registry as registry_commands
-from lockwarden.cli.definitions import review as reviewing_commands
-from lockwarden.cli.definitions import write as writing_commands
+from lockwarden.cli.definitions import audit, check, config, modules, packages, registry, review, write
+from lockwarden.cli.definitions.base import write_examples, write_options
+from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
 from lockwarden.cli.shared.exit_handling import run_command
 from lockwarden.cli.shared.options import color_option
 from lockwarden.cli.shared.process_tuning import collect_rarely, do_without_absent_modules
@@ -26,18 +23,17 @@ from lockwarden.core import __version__
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
-EXAMPLES = (
-    ("lockwarden", "review the lock file of this folder"),
-    ("lockwarden -r infra", "all lock files below a folder, from a list"),
-    ("lockwarden --base origin/main", "what this branch changes"),
-    ("lockwarden --source direct --source https://mirror.example.com/", "a mirror beside the origin registries"),
-    ("lockwarden check --base origin/main", "the same audit without a screen, for CI"),
-    ("lockwarden demo", "try it on a built-in provider world"),
-)
-_EPILOG = (
-    "Exit codes: 0 nothing to object to, 1 findings, 2 wrong usage or unreadable input, 3 something could not be "
-    "verified and nothing worse was found."
-)
+COMMAND_GROUPS = {
+    "Everyday commands": (check.check, write.lock, audit.keys, write.resolve, config.explain, review.demo),
+    "Policy and evidence": (write.init, write.approve_sign, audit.bundle),
+    "Modules and packages": (modules.modules, modules.get, packages.hash_, packages.package_diff),
+    "Organisations and registries": (audit.organisation, audit.compare_registries, registry.registry),
+    "Other commands": (review.serve, config.config, config.settings, packages.cache, config.completion, config.help_),
+}
+_COMMON_OPTIONS = {"recursive", "base", "policy", "source", "platform", "offline"}
+_EPILOG = """\b
+Run `lockwarden help review` for all TUI options, or `lockwarden COMMAND -h`.
+Exit codes: 0 passed, 1 findings, 2 invalid input, 3 verification incomplete."""
 
 
 class _PathOrCommand(click.Group):
@@ -46,35 +42,39 @@ class _PathOrCommand(click.Group):
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         if not args and not ctx.resilient_parsing:
             args = ["."]
+        elif args == ["version"] and not os.path.lexists("version"):
+            args = ["--version"]
         return super().parse_args(ctx, args)
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        first = args[0]
-        if first in self.commands:
-            return super().resolve_command(ctx, args)
-        late = next((word for word in args[1:] if word in self.commands), "") if first.startswith("-") else ""
-        if late:
-            raise click.UsageError(f"options stand after the command: lockwarden {late} {first}", ctx)
-        if not ctx.resilient_parsing and (meant := about_commands.probably_meant(first, self.commands)):
-            raise click.UsageError(f"there is neither a command nor a path “{first}”; did you mean {meant}?", ctx)
-        return "", reviewing_commands.review_, args
+        first, *rest = args
+        is_path = os.path.lexists(first)
+        name = first if is_path else ALIASES.get(first, first)
+        if name in self.commands:
+            return super().resolve_command(ctx, [name, *rest])
+        if first.startswith("-"):
+            if misplaced := next((argument for argument in rest if argument in self.commands), ""):
+                rest.remove(misplaced)
+                corrected = shlex.join(["lockwarden", misplaced, first, *rest])
+                raise click.UsageError(f"options must follow the command: `{corrected}`", ctx)
+        elif not is_path and not ctx.resilient_parsing and (suggestion := suggest_command(first, self.commands)):
+            raise click.UsageError(
+                f"“{first}” is not a command or a path. Did you mean `lockwarden {suggestion}`?", ctx
+            )
+        return "", review.review_, args
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """The examples, the commands, and the options of the review, which stands for itself."""
-        with formatter.section("Examples"):
-            formatter.write_dl(EXAMPLES)
-        self.format_commands(ctx, formatter)
-        own = [parameter for parameter in self.get_params(ctx) if "--version" in parameter.opts]
-        options = [
-            each
-            for each in (*reviewing_commands.review_.params, *own, self.get_help_option(ctx))
-            if isinstance(each, click.Option)
-        ]
-        told = [option.get_help_record(ctx) for option in options]
-        with formatter.section("Options of the review"):
-            formatter.write_dl([each for each in told if each is not None])
+        write_examples(formatter, review.review_.name)
+        width = max(map(len, self.commands))
+        for title, commands in COMMAND_GROUPS.items():
+            with formatter.section(title):
+                formatter.write_dl(
+                    [(f"{command.name:<{width}}", command.get_short_help_str(80)) for command in commands]
+                )
+        common = [param for param in review.review_.params if param.name in _COMMON_OPTIONS]
+        write_options(ctx, formatter, "Common options", (*common, *self.get_params(ctx)))
 
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
         from click.shell_completion import CompletionItem
@@ -85,7 +85,8 @@ class _PathOrCommand(click.Group):
 
 @click.group(
     cls=_PathOrCommand,
-    context_settings={"help_option_names": ["-h", "--help"], "ignore_unknown_options": True},
+    commands=[command for commands in COMMAND_GROUPS.values() for command in commands],
+    context_settings={"help_option_names": ["-h", "--help"], "ignore_unknown_options": True, "max_content_width": 120},
     epilog=_EPILOG,
     subcommand_metavar="[PATH... | COMMAND [ARGS]...]",
 )
@@ -97,30 +98,6 @@ def lockwarden() -> None:
     """
 
 
-for _command in (
-    about_commands.completion,
-    about_commands.config,
-    about_commands.help_,
-    about_commands.settings,
-    auditing_commands.bundle,
-    auditing_commands.compare_registries,
-    auditing_commands.keys,
-    auditing_commands.organisation,
-    check_command.check,
-    module_commands.get,
-    module_commands.modules,
-    package_commands.cache,
-    package_commands.hash_,
-    package_commands.package_diff,
-    registry_commands.registry,
-    reviewing_commands.demo,
-    reviewing_commands.serve,
-    writing_commands.approve_sign,
-    writing_commands.init,
-    writing_commands.lock,
-    writing_commands.resolve,
-):
-    lockwarden.add_command(_command)
 color_option(lockwarden.commands.values())
 
 

@@ -1,101 +1,105 @@
-"""What no command tells of itself, for the man page and the page of reference: exit codes, files, variables."""
+"""Exit codes, files and environment variables for the man page and the reference."""
 
 from __future__ import annotations
 
 from typing import Final
 
-Told = tuple[tuple[str, str], ...]
+Definitions = tuple[tuple[str, str], ...]
 
-_NOT_JUDGED: Final = (
-    "Nothing was judged: an option or argument that does not exist; a lock file, policy, record of approvals, module"
-    " lock, CLI configuration, settings file, evidence bundle or base that cannot be read or used; no lock file; no"
-    " gpg, git or ssh-keygen where it is needed; a report, lock file or journal that cannot be written; a review that"
-    " ended before it was left, because its terminal went away or by an internal error."
+EXIT_CODES: Final[Definitions] = (
+    ("0", "Passed. There may be warnings or notes."),
+    (
+        "1",
+        (
+            "Findings. `get`, `package-diff`, `compare-registries` and `registry backfill` also use it for a failed or "
+            "mismatched package."
+        ),
+    ),
+    (
+        "2",
+        (
+            "Invalid usage, missing or unreadable input (lock file, policy, approvals, module lock, configuration, "
+            "settings, bundle or base revision), a missing program (gpg, git or ssh-keygen), a failed write, or an "
+            "unexpected exit of the TUI."
+        ),
+    ),
+    ("3", "Verification was incomplete because a source was not queried or did not respond. Nothing worse was found."),
+    ("129, 130, 143", "Terminated by SIGHUP, SIGINT (Ctrl+C) or SIGTERM."),
 )
-EXIT_CODES: Final[Told] = (
-    ("0", "Nothing to object to. Warnings and notes may be there."),
-    ("1", "Findings. Of get, package-diff, compare-registries and registry backfill, see there."),
-    ("2", _NOT_JUDGED),
-    ("3", "Something could not be verified because it was not asked or did not answer, and nothing worse was found."),
-    ("129, 130, 143", "Ended by a signal: the terminal was closed, Ctrl+C, a request to end (SIGTERM)."),
-)
-FILES: Final[Told] = (
+FILES: Final[Definitions] = (
     (".terraform.lock.hcl", "The lock file."),
-    (".lockwarden.hcl", "The policy, from the lock file's folder up to the repository's root."),
-    (".lockwarden/approvals.hcl", "The recorded approvals, beside the policy."),
-    (".lockwarden/approvals.hcl.sig, .lockwarden/approvals.hcl.minisig", "A signature over the recorded approvals."),
+    (".lockwarden.hcl", "The policy. Searched for from the lock file's directory up to the repository root."),
+    (".lockwarden/approvals.hcl", "Recorded approvals."),
+    (".lockwarden/approvals.hcl.sig, .lockwarden/approvals.hcl.minisig", "Signature of the approvals file."),
     (".lockwarden/modules.hcl", "The module lock."),
-    ("lockwarden-backfill.jsonl", "The journal of a backfill, in the current folder unless --journal names another."),
-    (".tofurc, .terraformrc, *.tfrc, *.tfrc.json, credentials.tfrc.json", "The CLI configuration of the clients."),
+    ("lockwarden-backfill.jsonl", "Default backfill journal, in the current directory."),
+    (".tofurc, .terraformrc, *.tfrc, *.tfrc.json, credentials.tfrc.json", "Terraform and OpenTofu CLI configuration."),
     (".netrc", "Passwords for Terraform provider downloads and HTTP modules."),
-    ("~/.cache/lockwarden", "Packages and what is known of them, on Linux; “lockwarden cache” names the folder."),
-    ("~/.local/state/lockwarden", "The key that signs what is known of packages, and the theme, on Linux."),
-    ("~/.config/lockwarden/settings.toml", "Your settings, on Linux; “lockwarden settings --path” names the file."),
+    ("~/.cache/lockwarden", "Package cache on Linux. `lockwarden cache` prints the path."),
+    ("~/.local/state/lockwarden", "Cache authentication key and last used theme, on Linux."),
+    ("~/.config/lockwarden/settings.toml", "User settings on Linux. `lockwarden settings --path` prints the path."),
 )
-VARIABLES: Final[Told] = (
-    ("LOCKWARDEN_POLICY", "The policy that counts."),
-    ("LOCKWARDEN_EVIDENCE_SIGNERS", "Who may vouch for evidence bundles, as ssh-keygen has its allowed signers."),
-    ("LOCKWARDEN_CLIENT_CERT, LOCKWARDEN_CLIENT_KEY", "A client certificate and its key, for servers that ask."),
-    ("VISUAL, EDITOR", "The editor that the review opens a lock file in."),
-    ("BROWSER", "The program that the review opens addresses in. Default: the desktop's."),
-    ("HTTPS_PROXY, HTTP_PROXY, ALL_PROXY, NO_PROXY", "The proxy, and who is asked without it."),
+VARIABLES: Final[Definitions] = (
+    ("LOCKWARDEN_POLICY", "Default for `--policy`."),
+    ("LOCKWARDEN_EVIDENCE_SIGNERS", "Default for `--evidence-signers`."),
+    ("LOCKWARDEN_CLIENT_CERT, LOCKWARDEN_CLIENT_KEY", "Client certificate and key for mutual TLS."),
+    ("VISUAL, EDITOR", "Editor that the TUI opens lock files in."),
+    ("BROWSER", "Browser that the TUI opens links in. Default: the system browser."),
+    ("HTTPS_PROXY, HTTP_PROXY, ALL_PROXY, NO_PROXY", "Proxy URL, and hosts that bypass the proxy."),
     ("SSL_CERT_FILE, SSL_CERT_DIR", "Certificates to trust instead of the system's."),
-    ("LOCKWARDEN_THEME", "The theme of the screen."),
-    ("HOME", "The home folder: configuration of the clients and of git, credentials, and the defaults of XDG_…"),
-    ("PATH", "Where gpg, git, ssh-keygen and credentials helpers are looked for, in absolute folders only."),
-    ("TMPDIR", "Where temporary files are made."),
-    ("NO_COLOR", "No colours, where it is not empty."),
+    ("LOCKWARDEN_THEME", "Default for `--theme`."),
+    ("HOME", "Base directory for Terraform, OpenTofu and Git configuration, credentials and the XDG defaults."),
+    ("PATH", "Search path for gpg, git, ssh-keygen and credentials helpers. Relative entries are ignored."),
+    ("TMPDIR", "Directory for temporary files."),
+    ("NO_COLOR", "Disables colour if not empty."),
     (
         "FORCE_COLOR, CLICOLOR_FORCE, CLICOLOR",
-        "Colours also where there is no terminal, where one of the first two is not empty; none with CLICOLOR=0.",
+        "The first two enable colour without a terminal. `CLICOLOR=0` disables colour.",
     ),
-    ("COLORFGBG", "Whether the terminal's background is light, where the terminal does not answer."),
-    ("LC_ALL, LC_CTYPE, LANG, PYTHONIOENCODING, TERM", "Which signs and colours can be shown."),
+    ("COLORFGBG", "Used to detect a light background if the terminal does not report its colour."),
+    ("LC_ALL, LC_CTYPE, LANG, PYTHONIOENCODING, TERM", "Used to detect Unicode and colour support."),
     (
         "GITHUB_ACTIONS, GITEA_ACTIONS, GITLAB_CI, BUILDKITE, CIRCLECI, TF_BUILD",
-        "That the log of a job shows colours.",
+        "Used to detect CI logs that support colour.",
     ),
     ("NETRC", "Path of the netrc file. Default: ~/.netrc."),
-    (
-        "TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG",
-        "The CLI configuration of the clients, in place of the one in the home folder.",
-    ),
-    ("TF_TOKEN_*", "A token for a host, as the clients take it."),
-    ("TF_DATA_DIR", "The folder that stands for .terraform."),
-    ("TF_PLUGIN_CACHE_DIR", "The clients' plugin cache; “lockwarden config” shows it."),
+    ("TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG", "Path of the Terraform or OpenTofu CLI configuration file."),
+    ("TF_TOKEN_*", "API token for a host, as in Terraform and OpenTofu."),
+    ("TF_DATA_DIR", "Directory to use instead of `.terraform`."),
+    ("TF_PLUGIN_CACHE_DIR", "Terraform and OpenTofu plugin cache. Shown by `lockwarden config`."),
     (
         "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE",
-        "Whether the clients trust that cache without a hash; “lockwarden config” shows it.",
+        "Lets `init` use cached plugins without a locked hash. Shown by `lockwarden config`.",
     ),
-    ("TF_REGISTRY_DISCOVERY_RETRY, TF_PROVIDER_DOWNLOAD_RETRY", "How often a question, or a package, is tried again."),
-    ("TF_REGISTRY_CLIENT_TIMEOUT", "How many seconds a registry has to answer."),
-    ("TF_APPEND_USER_AGENT", "Words that the clients add to the name by which they ask; so does Lockwarden."),
+    (
+        "TF_REGISTRY_DISCOVERY_RETRY, TF_PROVIDER_DOWNLOAD_RETRY",
+        "Number of retries for registry requests and package downloads.",
+    ),
+    ("TF_REGISTRY_CLIENT_TIMEOUT", "Registry request timeout in seconds."),
+    ("TF_APPEND_USER_AGENT", "Text to append to the User-Agent header."),
     (
         "OPENTOFU_ENFORCE_GPG_VALIDATION, OPENTOFU_ENFORCE_GPG_EXPIRATION",
-        "Whether OpenTofu insists on signatures, and on keys that have not expired. Judged is as OpenTofu would.",
+        "Require signatures and unexpired keys, as in OpenTofu.",
     ),
-    ("GIT_AUTHOR_NAME, GIT_AUTHOR_EMAIL", "Who records an approval, in place of what git's configuration says."),
+    ("GIT_AUTHOR_NAME, GIT_AUTHOR_EMAIL", "Author recorded in approvals. Overrides the Git configuration."),
     ("GIT_CONFIG_COUNT", "Git settings from the environment. Only safe.directory entries are used."),
     (
         "GIT_CONFIG_GLOBAL, GIT_CONFIG_SYSTEM, GIT_CONFIG_NOSYSTEM",
-        "Where git's own settings are; with --base they may not lie in the working tree.",
+        "Select Git's configuration files. With `--base`, they must be outside the working tree.",
     ),
-    ("GIT_SSL_CAINFO, GIT_SSL_CAPATH, GIT_SSH_COMMAND", "How git reaches the sources of modules, as for git itself."),
-    ("SUDO_UID", "Whose repositories git trusts under sudo."),
-    (
-        "SSH_AUTH_SOCK",
-        "The agent that git asks when a module's source is fetched over SSH, and that signs approvals.",
-    ),
+    ("GIT_SSL_CAINFO, GIT_SSL_CAPATH, GIT_SSH_COMMAND", "Passed to Git when it fetches module sources."),
+    ("SUDO_UID", "The user whose repositories Git trusts under sudo."),
+    ("SSH_AUTH_SOCK", "SSH agent for fetching modules and signing approvals."),
     (
         "SSH_ASKPASS, SSH_ASKPASS_REQUIRE, SSH_SK_PROVIDER, DISPLAY, WAYLAND_DISPLAY, XAUTHORITY",
-        "With what ssh-keygen asks for a passphrase or a security key when approvals are signed.",
+        "Passed to ssh-keygen so that it can prompt for a passphrase or security key.",
     ),
     (
         "PYTHONPATH, PYTHONHOME, PYTHONUSERBASE",
-        "Python's own; with --base they may not lie in the working tree. “python -I -m lockwarden” ignores them.",
+        "With `--base`, these must point outside the working tree. `python -I -m lockwarden` ignores them.",
     ),
     (
         "XDG_CONFIG_HOME, XDG_CACHE_HOME, XDG_STATE_HOME, XDG_DATA_HOME, XDG_DATA_DIRS, XDG_RUNTIME_DIR",
-        "Where the user's folders are, the clients' mirror folders and Podman's credentials among them.",
+        "Base directories for user files, including implied filesystem mirrors and Podman credentials.",
     ),
 )

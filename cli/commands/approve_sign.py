@@ -50,13 +50,13 @@ def _lines(to_sign: ToSign) -> Iterator[str]:
 
 def _record(record: Approval, today: date) -> Iterator[str]:
     platform = f" for {record.platform}" if record.platform is not None else ""
-    validity = "" if record.holds(today) else " (dated in the future)" if record.is_to_come(today) else " (expired)"
+    status = "" if record.holds(today) else " (dated in the future)" if record.is_to_come(today) else " (expired)"
     yield f"  {record.address} {record.version}{platform}"
     if notes := _letters(record.address):
         yield f"    check for lookalike characters: {'; '.join(notes)}"
     for hash_ in sorted(record.hashes):
         yield f"    {hash_}"
-    yield f"    {record.verdict}; by {record.by} on {record.at:%Y-%m-%d}, until {record.ends}{validity}: {record.reason}"
+    yield f"    {record.verdict}, by {record.by} on {record.at:%Y-%m-%d}, until {record.ends}{status}: {record.reason}"
 
 
 def _letters(address: ProviderAddress) -> tuple[str, ...]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import click
 
+from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
     audit_options,
     change_options,
@@ -20,7 +21,7 @@ from lockwarden.cli.shared.options import (
 )
 
 
-@click.command()
+@click.command(cls=Command)
 @click.argument("places", metavar="LIST|DIR|PATTERN...", nargs=-1, required=True, type=click.Path())
 @click.option(
     "--clones",
@@ -69,7 +70,7 @@ def organisation(
     )
 
 
-@click.command()
+@click.command(cls=Command)
 @lock_file_arguments
 @recursive_option
 @change_options
@@ -90,7 +91,7 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
     return bundle(paths, given_options(raw_options), output=output, sign_key=sign_key, recursive=recursive)
 
 
-@click.command()
+@click.command(cls=Command)
 @lock_file_arguments
 @recursive_option
 @policy_option
@@ -105,7 +106,7 @@ def keys(paths: tuple[str, ...], form: str, armor: str | None, recursive: bool, 
     return keys(paths, given_options(raw_options), form=form, armor=armor, recursive=recursive)
 
 
-@click.command("compare-registries")
+@click.command("compare-registries", cls=Command)
 @lock_file_arguments
 @recursive_option
 @click.option(

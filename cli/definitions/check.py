@@ -6,6 +6,7 @@ import os
 
 import click
 
+from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
     NAMES_FOLLOW,
     audit_options,
@@ -18,7 +19,7 @@ from lockwarden.cli.shared.options import (
 )
 
 
-class _Check(click.Command):
+class _Check(Command):
     """Handles `--names-follow`, which marks a run as a pre-commit hook.
 
     pre-commit passes the user's `args` and the commit's file names as one list, and a commit can add a directory named

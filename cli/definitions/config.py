@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
-
 import click
 
+from lockwarden.cli.definitions.base import Command
+from lockwarden.cli.definitions.review import review_
+from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
 from lockwarden.cli.shared.completion import SHELLS, script
 from lockwarden.cli.shared.options import format_option, host_options
 
 
-@click.command()
+@click.command(cls=Command)
 @click.argument("addresses", metavar="[ADDRESS]...", nargs=-1)
 @click.option("--ask", is_flag=True, help="Query OCI mirrors for their lists of repositories.")
 @click.option(
@@ -39,7 +40,7 @@ def config(
     return config(addresses, form=form, ask=ask, insecure_http=insecure_http, token_host=token_host, client=client)
 
 
-@click.command()
+@click.command(cls=Command)
 @click.option("--path", is_flag=True, help="Print the path of your settings file and validate it.")
 def settings(path: bool) -> int:
     """Print a template for Lockwarden's settings file.
@@ -52,7 +53,7 @@ def settings(path: bool) -> int:
     return settings(path=path)
 
 
-@click.command()
+@click.command(cls=Command)
 @click.argument("shell", type=click.Choice(SHELLS))
 @click.pass_context
 def completion(ctx: click.Context, shell: str) -> int:
@@ -69,36 +70,36 @@ def completion(ctx: click.Context, shell: str) -> int:
     return 0
 
 
-@click.command("help", context_settings={"help_option_names": ["-h", "--help"]})
-@click.argument("words", metavar="[COMMAND]", nargs=-1)
+@click.command("help", context_settings={"help_option_names": ["-h", "--help"]}, cls=Command)
+@click.argument("names", metavar="[COMMAND]", nargs=-1)
 @click.pass_context
-def help_(ctx: click.Context, words: tuple[str, ...]) -> int:
+def help_(ctx: click.Context, names: tuple[str, ...]) -> int:
     """Show help for a command."""
     from lockwarden.cli.shared.output import out
 
     context = ctx.find_root()
     command = context.command
-    if not words:
-        out(f"{command.get_help(context)}\n")
-        return 0
-    for place, word in enumerate(words):
-        known = command.commands if isinstance(command, click.Group) else {}
-        if word not in known:
-            meant = probably_meant(word, known)
-            more = f"; there are {', '.join(sorted(known))}" if known else ""
-            more = f"; did you mean {meant}?" if meant else more
-            raise click.UsageError(f"there is no command “{' '.join(words[: place + 1])}”{more}", ctx)
-        command = known[word]
-        context = click.Context(command, info_name=word, parent=context)
+    for name in names:
+        commands = dict(command.commands) if isinstance(command, click.Group) else {}
+        if context.parent is None:
+            commands["review"] = review_
+        if ALIASES.get(name, name) not in commands:
+            suggestion = suggest_command(name, commands, top_level=context.parent is None)
+            hint = f". Did you mean `{context.command_path} {suggestion}`?" if suggestion else ""
+            raise click.UsageError(f"unknown command “{name}”{hint}", context)
+        command = commands[ALIASES.get(name, name)]
+        context = click.Context(command, info_name=name, parent=context)
     out(f"{command.get_help(context)}\n")
     return 0
 
 
-def probably_meant(word: str, commands: Collection[str]) -> str:
-    """The command that a word was probably meant to be; empty when it may well be a path."""
-    import difflib
-    import os
+@click.command(cls=Command)
+@click.argument("code", required=False)
+def explain(code: str | None) -> int:
+    """Explain a problem code and how to fix it.
 
-    if os.path.lexists(word):
-        return ""
-    return next(iter(difflib.get_close_matches(word, commands, n=1, cutoff=0.75)), "")
+    Reports show the code in brackets, as in `error[disowned]`. Without CODE, lists all codes.
+    """
+    from lockwarden.cli.commands.explain import run_explain
+
+    return run_explain(code)

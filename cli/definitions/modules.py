@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import click
 
+from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import format_option, host_options
 
 
-@click.command()
+@click.command(cls=Command)
 @click.argument("paths", metavar="[DIR|module.NAME]...", nargs=-1, type=click.Path())
 @click.option("--resolve", is_flag=True, help="Resolve OCI, Git and URL sources to their current digest or commit.")
 @click.option("--lock", is_flag=True, help="Add missing sources to .lockwarden/modules.hcl.")
@@ -45,7 +46,7 @@ def modules(
     return modules(paths, given_options(raw_options), form=form, resolve=resolve, lock=lock, compare=compare, diff=diff)
 
 
-@click.command()
+@click.command(cls=Command)
 @click.argument("source", metavar="SOURCE")
 @click.argument("folder", metavar="DIR", type=click.Path())
 @click.option("--no-cache", is_flag=True, help="Do not read or write the package cache.")

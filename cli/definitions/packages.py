@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import click
 
+from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import format_option
 
 
-@click.command("hash")
+@click.command("hash", cls=Command)
 @click.argument("packages", metavar="FILE|DIR...", nargs=-1, required=True, type=click.Path())
 def hash_(packages: tuple[str, ...]) -> int:
     """Compute the zh and h1 hashes of packages.
@@ -19,7 +20,7 @@ def hash_(packages: tuple[str, ...]) -> int:
     return hash_packages(packages)
 
 
-@click.command("package-diff")
+@click.command("package-diff", cls=Command)
 @click.argument("before", metavar="FILE|zh:HASH")
 @click.argument("after", metavar="FILE|zh:HASH")
 @format_option
@@ -34,7 +35,7 @@ def package_diff(before: str, after: str, form: str) -> int:
     return diff_packages(before, after, form=form)
 
 
-@click.command()
+@click.command(cls=Command)
 @click.option("--clear", is_flag=True, help="Delete all cached data.")
 @click.option("--clear-packages", is_flag=True, help="Delete cached packages but keep their hashes and metadata.")
 def cache(clear: bool, clear_packages: bool) -> int:

@@ -7,6 +7,7 @@ from typing import Any, Final, TypeVar
 
 import click
 
+from lockwarden.cli.definitions.base import Group
 from lockwarden.cli.shared.options import CLUSTER, report_options
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
@@ -127,7 +128,7 @@ def backfill_options(command: _Command) -> _Command:
     return command
 
 
-@click.group()
+@click.group(cls=Group)
 def registry() -> None:
     """Audit or backfill a provider registry's metadata."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import click
 
+from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
     audit_options,
     change_options,
@@ -15,7 +16,7 @@ from lockwarden.cli.shared.options import (
 )
 
 
-class _Review(click.Command):
+class _Review(Command):
     """The default command, invoked as `lockwarden [PATH]...`."""
 
     def format_usage(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -23,7 +24,7 @@ class _Review(click.Command):
         formatter.write_usage(program, " ".join(self.collect_usage_pieces(ctx)))
 
 
-@click.command(cls=_Review, add_help_option=True)
+@click.command("review", cls=_Review, add_help_option=True)
 @lock_file_arguments
 @recursive_option
 @change_options
@@ -55,7 +56,7 @@ def review_(
     return review(paths, options, recursive=recursive, journals=journals, read_only=read_only, in_browser=in_browser)
 
 
-@click.command(context_settings={"ignore_unknown_options": True})
+@click.command(context_settings={"ignore_unknown_options": True}, cls=Command)
 @click.argument("words", nargs=-1, type=click.UNPROCESSED, metavar="[REVIEW OPTIONS] [PATH]...")
 @click.option("--port", type=click.IntRange(0, 65535), default=0, help="Port to listen on. Default: any free port.")
 @click.option("--write", is_flag=True, help="Allow saving changes.")
@@ -76,13 +77,16 @@ def serve(words: tuple[str, ...], port: int, write: bool, of_demo: bool) -> int:
     return serve(words, port=port, write=write)
 
 
-@click.command()
+@click.command(cls=Command)
 @click.option("--in-browser", is_flag=True, hidden=True)
-def demo(in_browser: bool) -> int:
+@click.option(
+    "-v", "--verbose", is_flag=True, help="Print the full report, with every hash, instead of opening the TUI."
+)
+def demo(in_browser: bool, verbose: bool) -> int:
     """Try Lockwarden offline on sample providers."""
     from lockwarden.cli.interactive.demo import demo
 
-    return demo(in_browser=in_browser)
+    return demo(in_browser=in_browser, verbose=verbose)
 
 
 theme_option((review_, demo))

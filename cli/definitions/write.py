@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import click
 
+from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.completion_values import files
 from lockwarden.cli.shared.options import (
     audit_options,
@@ -14,7 +15,7 @@ from lockwarden.cli.shared.options import (
 )
 
 
-@click.command()
+@click.command(cls=Command)
 @lock_file_arguments
 @recursive_option
 @policy_option
@@ -52,7 +53,7 @@ def lock(
     )
 
 
-@click.command()
+@click.command(cls=Command)
 @lock_file_arguments
 @recursive_option
 @click.option(
@@ -80,7 +81,7 @@ def resolve(
     return resolve(paths, given_options(raw_options), take=take, write=write, form=form, recursive=recursive)
 
 
-@click.command()
+@click.command(cls=Command)
 @lock_file_arguments
 @audit_options
 @click.option(
@@ -97,7 +98,7 @@ def init(paths: tuple[str, ...], write: bool, **raw_options: object) -> int:
     return init(paths, given_options(raw_options), write=write)
 
 
-@click.command("approve-sign")
+@click.command("approve-sign", cls=Command)
 @click.argument("path", metavar="[PATH]", default=".", type=click.Path())
 @click.option(
     "--key",

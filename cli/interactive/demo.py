@@ -19,10 +19,13 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
+from lockwarden.core.reports.model.findings import loudest_first, provider_findings
 from lockwarden.core.reports.text.report import shown, text_report
 from lockwarden.core.review.exit_codes import in_words
+from lockwarden.core.review.review import Review
 from lockwarden.core.system.environment import clock, environment
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.severity import Severity
 from lockwarden.core.workspace.lock_files import load
 from lockwarden.demo.builder import DemoWorld, build
 from lockwarden.demo.transport import WorldTransport
@@ -34,7 +37,7 @@ _LATENCY = 0.03
 """Response delay in seconds, which makes progress visible and interruptible."""
 
 
-def demo(*, in_browser: bool = False) -> int:
+def demo(*, in_browser: bool = False, verbose: bool = False) -> int:
     """Build the demo in a temporary directory and review its lock file.
 
     `in_browser` is set by `lockwarden serve --demo`. Raises ToolError, or InputError for invalid settings.
@@ -42,7 +45,9 @@ def demo(*, in_browser: bool = False) -> int:
     settings = settings_here()
     with tempfile.TemporaryDirectory(prefix="lockwarden-demo-") as name:
         world = build(Path(name), now=clock())
-        return _on_screen(world, settings) if in_browser or on_terminal() else _printed(world)
+        if in_browser or (on_terminal() and not verbose):
+            return _on_screen(world, settings)
+        return _printed(world, verbose=verbose)
 
 
 def options_for(world: DemoWorld) -> AuditOptions:
@@ -76,18 +81,36 @@ def _on_screen(world: DemoWorld, settings: UserSettings) -> int:
     )
 
 
-def _printed(world: DemoWorld) -> int:
+def _printed(world: DemoWorld, *, verbose: bool) -> int:
     runtime = demo_runtime(world, latency=0.0)
     loaded = replace(load(str(world.lock_file), runtime.second_reader), path=_TITLE)
     result = run_audits([loaded], options_for(world), runtime)
-    show(text_report(result, every_hash=True), result)
-    show(shown(_stories(world)))
+    if verbose:
+        show(text_report(result, every_hash=True), result)
+    show(shown(_summarize(world, result.reviews[0])))
     show(shown(["", f"Exit code {int(result.exit_code)}: {in_words(result.exit_code)}"]))
     return int(result.exit_code)
 
 
-def _stories(world: DemoWorld) -> Iterator[str]:
-    yield from ("", "What each provider shows")
-    for story in world.stories:
-        yield f"  {story.address} {story.release.version}: {story.title}"
-        yield f"    {story.tells}"
+def _summarize(world: DemoWorld, review: Review) -> Iterator[str]:
+    """Describe each scenario next to the audit's actual results, worst first."""
+    scenarios = {scenario.address: scenario for scenario in world.stories}
+    yield f"Lockwarden demo: {len(scenarios)} sample providers, checked against simulated registries and a mirror."
+    for provider in loudest_first(review):
+        scenario = scenarios[str(provider.address)]
+        findings = [finding for finding in provider_findings(provider) if finding.severity is not Severity.NOTE]
+        glyph = "✓" if not findings else "✗" if findings[0].severity is Severity.ERROR else "▲"
+        counts = ", ".join(f"{count} {verdict}" for verdict, count in provider.counts.items() if count)
+        yield ""
+        yield f"{glyph} {provider.address.namespace}/{provider.address.type} {provider.entry.version}: {scenario.title}"
+        yield f"    {scenario.tells}"
+        yield from dict.fromkeys(f"    {finding.severity}[{finding.code}]: {finding.name}" for finding in findings)
+        yield f"    hashes: {counts}"
+    yield from (
+        "",
+        "Next steps",
+        "  lockwarden demo              Explore these results in the TUI (needs a terminal)",
+        "  lockwarden demo -v           Print the full report",
+        "  lockwarden explain disowned  Look up a problem code",
+        "  lockwarden check             Check your own lock file",
+    )

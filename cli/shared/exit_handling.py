@@ -26,6 +26,9 @@ def run_command(run: Callable[[], int | None]) -> int:
         return BY_SIGNAL + signal.SIGINT
     except click.exceptions.Exit as exit_request:
         return exit_request.exit_code
+    except click.exceptions.NoArgsIsHelpError as error:
+        error.show()
+        return int(ExitCode.UNUSABLE_INPUT)
     except click.ClickException as error:
         complain(error.format_message().rstrip("."), hint=_usage_hint(error))
         return int(ExitCode.UNUSABLE_INPUT)

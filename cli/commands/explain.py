@@ -1,0 +1,44 @@
+"""`lockwarden explain`: describe a problem code."""
+
+from __future__ import annotations
+
+import difflib
+import textwrap
+
+from lockwarden.cli.shared.output import out
+from lockwarden.core.reports.catalog.lookup import meaning_of
+from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.problem_codes import ProblemCode
+
+
+def run_explain(name: str | None) -> int:
+    """Describe one code, or list all codes. Raises InputError for an unknown code."""
+    if name is None:
+        out("".join(f"{code:<40} {meaning_of(code).name}\n" for code in sorted(ProblemCode)))
+        return 0
+    code = _parse_code(name)
+    description = meaning_of(code)
+    paragraphs = (
+        f"{code}: {description.name}",
+        description.sense,
+        f"What to do: {description.advice}",
+        f"Severity: {description.severity}. {description.otherwise}",
+    )
+    wrapper = textwrap.TextWrapper(width=80, break_on_hyphens=False, break_long_words=False)
+    out("\n\n".join(map(wrapper.fill, paragraphs)) + "\n")
+    return 0
+
+
+def _parse_code(name: str) -> ProblemCode:
+    """Accept a bare code, or one pasted from a report such as `error[disowned]:`."""
+    normalized = name.rpartition("[")[2].rstrip("]:").lower().replace("_", "-")
+    try:
+        return ProblemCode(normalized)
+    except ValueError:
+        if "/" in name:
+            hint = "to explain a provider, pass its address to `lockwarden check --explain`"
+        elif matches := difflib.get_close_matches(normalized, list(ProblemCode), n=1, cutoff=0.75):
+            hint = f"did you mean `lockwarden explain {matches[0]}`?"
+        else:
+            hint = "run `lockwarden explain` to list all codes"
+        raise InputError(f"unknown problem code “{name}”", hint=hint) from None

@@ -1,0 +1,65 @@
+"""Click base classes that add grouped options, examples and suggestions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+import click
+
+from lockwarden.cli.definitions.examples import format_examples
+from lockwarden.cli.definitions.suggestions import suggest_option
+
+_OPTION_GROUPS: Final = {
+    "Network and cache options": {"offline", "no_cache", "fresh", "jobs", "timeout", "insecure_http", "token_host"},
+    "Evidence options": {"evidence", "evidence_signers", "evidence_max_age", "attestations", "journals"},
+    "Cluster options": {"workers", "scheduler"},
+}
+_MAX_UNGROUPED: Final = 10
+
+
+def write_options(
+    ctx: click.Context, formatter: click.HelpFormatter, title: str, params: Iterable[click.Parameter]
+) -> None:
+    """Write a help section, unless none of the options is visible."""
+    options = (param for param in params if isinstance(param, click.Option))
+    if records := [record for option in options if (record := option.get_help_record(ctx))]:
+        with formatter.section(title):
+            formatter.write_dl(records, col_max=20)
+
+
+def write_examples(formatter: click.HelpFormatter, name: str | None) -> None:
+    """Write a command's examples without wrapping, so that they can be pasted."""
+    with formatter.section("Examples"):
+        formatter.write("".join(f"  {line}\n" for line in format_examples(name)))
+
+
+class Command(click.Command):
+    """A command whose help starts with examples and everyday options."""
+
+    def format_help_text(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        super().format_help_text(ctx, formatter)
+        write_examples(formatter, self.name)
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        params = self.get_params(ctx)
+        groups = _OPTION_GROUPS if len(params) > _MAX_UNGROUPED else {}
+        grouped = {name for names in groups.values() for name in names}
+        write_options(ctx, formatter, "Options", (param for param in params if param.name not in grouped))
+        for title, names in groups.items():
+            write_options(ctx, formatter, title, (param for param in params if param.name in names))
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        try:
+            return super().parse_args(ctx, list(args))  # Click consumes the list.
+        except click.NoSuchOption:
+            for argument in args[: args.index("--")] if "--" in args else args:
+                if suggestion := suggest_option(ctx, argument):
+                    raise click.UsageError(f"unknown option “{argument}”. Did you mean `{suggestion}`?", ctx) from None
+            raise
+
+
+class Group(click.Group, Command):
+    """A command with subcommands."""
+
+    command_class = Command

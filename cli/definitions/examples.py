@@ -1,0 +1,56 @@
+"""Usage examples for `--help`, the man page and the reference."""
+
+from __future__ import annotations
+
+from typing import Final
+
+_EXAMPLES: Final = {
+    "review": {
+        "--base HEAD": "Review uncommitted changes",
+        "--base origin/main -r": "Review a branch, including subdirectories",
+        "--source direct --source https://mirror.example.com/": "Compare a mirror with the origin registry",
+    },
+    "check": {
+        "check": "Check the current directory",
+        "check -r --base origin/main": "Check a pull request",
+        "check --report sarif:lockwarden.sarif": "Also write a SARIF report",
+    },
+    "lock": {
+        "lock --platform linux_amd64 --platform darwin_arm64": "Lock for Linux and Apple silicon",
+        "lock --platform all --dry-run": "Preview locking every platform",
+    },
+    "keys": {"keys -r": "List the signing keys of all lock files"},
+    "resolve": {"resolve": "Preview the resolution", "resolve --take theirs --write": "Keep the incoming versions"},
+    "explain": {"explain disowned": "Look up a code from a report"},
+    "demo": {"demo": "Explore the TUI", "demo | less": "Read a summary instead"},
+    "init": {"init --write": "Create .lockwarden.hcl"},
+    "approve-sign": {"approve-sign --key ~/.ssh/id_ed25519": "Review and sign the approvals"},
+    "bundle": {"bundle -o evidence.json --sign-key ~/.ssh/id_ed25519": "Create a signed bundle"},
+    "modules": {
+        "modules --lock": "Create or extend the module lock",
+        "modules --pin module.network": "Preview pinning one call",
+    },
+    "get": {"get 'oci://registry.example.com/modules/network?tag=1.0.0' network": "Download into ./network"},
+    "hash": {"hash terraform-provider-random_3.6.3_linux_amd64.zip": "Hash a downloaded package"},
+    "package-diff": {"package-diff origin.zip mirror.zip": "See what a mirror changed"},
+    "organisation": {"organisation clones --report html:report.html": "Audit every repository in ./clones"},
+    "compare-registries": {"compare-registries -r": "Compare the Terraform and OpenTofu registries"},
+    "registry": {"registry audit providers": "Validate the metadata in ./providers"},
+    "audit": {"registry audit providers --sample 50": "Validate metadata and verify 50 packages"},
+    "backfill": {
+        "registry backfill providers --dry-run": "Estimate the work",
+        "registry backfill providers --max-bytes 20GB": "Stop after 20 GB",
+    },
+    "serve": {"serve --write --base HEAD": "Review uncommitted changes in a browser"},
+    "config": {"config hashicorp/aws": "See where a provider is installed from"},
+    "settings": {"settings --path": "Find your settings file"},
+    "cache": {"cache --clear-packages": "Free disk space but keep computed hashes"},
+    "completion": {"completion zsh": "Print the script for zsh"},
+    "help": {"help review": "List all options of the TUI", "help registry backfill": "Show help for a subcommand"},
+}
+
+
+def format_examples(name: str | None) -> list[str]:
+    """Return a command's examples as shell lines, each preceded by a comment."""
+    examples = _EXAMPLES[name or "review"].items()
+    return [line for arguments, purpose in examples for line in (f"# {purpose}", f"lockwarden {arguments}")]
