@@ -1,1 +1,1 @@
-"""Everything that faces a terminal."""
+"""The terminal user interface."""

@@ -1,4 +1,4 @@
-"""The screen in ASCII, for terminals without Unicode: every sign and frame in the cells that it takes otherwise."""
+"""ASCII replacements for glyphs and borders, for terminals without Unicode."""
 
 from __future__ import annotations
 
@@ -36,14 +36,12 @@ _SIGNS: Final = {
     "▌": "]",
 }
 _STRONG: Final = ("HEAVY", "DOUBLE")
-"""Lines that are stronger than others in a frame."""
 
 
 class AsciiSigns(LineFilter):
-    """Says every character in ASCII. A frame around what has the focus differs from the others there, too."""
+    """Converts output to ASCII while keeping the focused pane's border distinguishable."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:  # noqa: ARG002
-        """The same segments in ASCII."""
         return [
             segment if segment.text.isascii() else Segment(in_cells(segment.text), segment.style, segment.control)
             for segment in segments
@@ -52,27 +50,27 @@ class AsciiSigns(LineFilter):
 
 @lru_cache(4096)
 def in_cells(text: str) -> str:
-    """A text in ASCII that takes as many cells; a question mark stands in each cell of what is not ours."""
+    """Convert text to ASCII of the same cell width, using question marks for unknown characters."""
     return "".join(char if char.isascii() else _in_cell(char) for char in text)
 
 
 def _in_cell(char: str) -> str:
-    if (sign := _SIGNS.get(char)) is not None:
-        return sign
+    if (replacement := _SIGNS.get(char)) is not None:
+        return replacement
     name = unicodedata.name(char, "")
     if name.startswith("BOX DRAWINGS"):
         return _line(name)
-    if "\u2580" <= char <= "\u259f":  # blocks, of which scroll bars are made; their colours or reversal tell them
+    if "\u2580" <= char <= "\u259f":  # Scroll bar blocks remain visible through colour or reverse video.
         return "#" if char in "█▓▒░" else " "
     return "?" * cell_len(char)
 
 
 def _line(name: str) -> str:
-    """A piece of a frame by its name in Unicode."""
+    """Return the ASCII replacement for a box-drawing character, given its Unicode name."""
     kind = name.removeprefix("BOX DRAWINGS ")
-    across, down = "HORIZONTAL" in kind, "VERTICAL" in kind
-    if across and not down and "DOWN" not in kind and " UP" not in kind:
+    horizontal, vertical = "HORIZONTAL" in kind, "VERTICAL" in kind
+    if horizontal and not vertical and "DOWN" not in kind and " UP" not in kind:
         return "=" if kind.startswith(_STRONG) else "-"
-    if down and not across and "LEFT" not in kind and "RIGHT" not in kind:
+    if vertical and not horizontal and "LEFT" not in kind and "RIGHT" not in kind:
         return "|"
     return "+"

@@ -1,4 +1,4 @@
-"""The app's part that notices while a person looks that a lock file on disk is another one by now."""
+"""Detect changes to lock files on disk during a review."""
 
 from __future__ import annotations
 
@@ -16,24 +16,22 @@ from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state import files as steps
 
 _EVERY: Final = 2.0
-"""Seconds from one look to the next; a look asks the disk for the time of each file, and reads only what changed."""
 
 
 class Watching:
-    """Looks at the lock files again and again."""
+    """Polls modification times and reads only the files that changed."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
-        """`host` and `app` are one: it runs the workers, and it holds the files."""
         self._host, self._app = host, app
         self._looking = False
 
     def begin(self) -> None:
-        """Look from now on, where there is a disk."""
+        """Start polling if the files are on disk."""
         if self._app.setup.differs is not None:
             self._host.set_interval(_EVERY, self.look)
 
     def look(self) -> None:
-        """Look once, unless a look is under way."""
+        """Check the files, unless a check is already running."""
         if not self._looking:
             self._looking = True
             run_in_worker(self._host, self._look, group="watch", exclusive=False)
@@ -41,8 +39,8 @@ class Watching:
     async def _look(self) -> None:
         try:
             reviews = ((path, session.review) for path, session in self._app.files.sessions.items())
-            read = {path: review.lock_file for path, review in reviews if review is not None}
-            self._take(await asyncio.to_thread(self._compared, read), read)
+            lock_files = {path: review.lock_file for path, review in reviews if review is not None}
+            self._take(await asyncio.to_thread(self._compared, lock_files), lock_files)
         finally:
             self._looking = False
 
@@ -55,16 +53,16 @@ class Watching:
         )
 
     def _take(self, found: dict[Path, bool], read: dict[Path, LockFile]) -> None:
-        """Tell of what is news; a file that was read or written meanwhile is left for the next look."""
-        news = {}
+        """Report newly changed files. A file reloaded or written during the check is left for the next poll."""
+        updates = {}
         for path, stale in found.items():
             session = self._app.files.sessions[path]
             if session.review is not None and session.review.lock_file is read[path] and session.stale is not stale:
-                news[path] = stale
-        if not news:
+                updates[path] = stale
+        if not updates:
             return
-        self._app.show(steps.noticed(self._app.files, news))
-        if changed := [path for path, stale in news.items() if stale]:
-            what = str(changed[0]) if len(changed) == 1 else counted(len(changed), "lock file")
-            reads = "⟨files ask again⟩" if self._app.files.several else "⟨ask again⟩"
-            self._app.say(f"changed on disk: {what}; {with_keys(reads)} reads again")
+        self._app.show(steps.noticed(self._app.files, updates))
+        if changed := [path for path, stale in updates.items() if stale]:
+            subject = str(changed[0]) if len(changed) == 1 else counted(len(changed), "lock file")
+            reload_key = "⟨files ask again⟩" if self._app.files.several else "⟨ask again⟩"
+            self._app.say(f"changed on disk: {subject}; {with_keys(reload_key)} reads again")

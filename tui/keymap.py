@@ -1,4 +1,4 @@
-"""Which keys a person may put actions on, and what is wrong with those that they chose."""
+"""Validate user-defined key bindings."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ _ALL: Final = (
     *RESOLVING_BINDINGS,
     *FILES_BINDINGS,
 )
-BY_NAME: Final[Mapping[str, Binding]] = {each.id: each for each in _ALL if each.id is not None}
-"""Everything that a key can be chosen for."""
+BY_NAME: Final[Mapping[str, Binding]] = {binding.id: binding for binding in _ALL if binding.id is not None}
+"""The bindings that users can remap."""
 _PUNCTUATION: Final = [
-    unicodedata.name(each).lower().replace("-", "_").replace(" ", "_") for each in string.punctuation
+    unicodedata.name(character).lower().replace("-", "_").replace(" ", "_") for character in string.punctuation
 ]
 _KEYS: Final = frozenset(
-    (*(key.value for key in Keys), *(KEY_NAME_REPLACEMENTS.get(each, each) for each in _PUNCTUATION))
+    (*(key.value for key in Keys), *(KEY_NAME_REPLACEMENTS.get(name, name) for name in _PUNCTUATION))
 )
 _EXAMPLES: Final = (
     "d",
@@ -51,12 +51,12 @@ _EXAMPLES: Final = (
     "pageup",
     "pagedown",
 )
-"""Keys that have names, and how others are written; one of them is named where a key is not known."""
+"""Key names to suggest when a key is not recognised."""
 _WITH: Final = ("alt+", "shift+", "ctrl+", "super+", "meta+", "hyper+")
 
 
 class KeymapError(Exception):
-    """What is wrong with one entry; instead of `word` one of the names that are `known` may have been meant."""
+    """An invalid keymap entry. `candidates` lists possible corrections for `token`."""
 
     def __init__(self, entry: str, message: str, *, word: str = "", known: Iterable[str] = ()) -> None:
         super().__init__(message)
@@ -67,15 +67,15 @@ class KeymapError(Exception):
 
 
 def checked_keymap(chosen: Mapping[str, str]) -> dict[str, str]:
-    """The keys as Textual takes them: by the name of what they do, with commas between several.
+    """Return the keymap in Textual's format: comma-separated keys by binding ID.
 
-    Raises KeymapError for a name or a key that is not known, and for a key that two things on one screen would have.
+    Raises KeymapError for an unknown ID, an unknown key, or a key bound twice on one screen.
     """
     keymap: dict[str, str] = {}
     for name, text in chosen.items():
         if name not in BY_NAME:
             raise KeymapError(name, "nothing is called that", word=name, known=BY_NAME)
-        keys = [each.strip() for each in text.split(",")] if text != "," else ["comma"]
+        keys = [part.strip() for part in text.split(",")] if text != "," else ["comma"]
         for key in keys:
             if not _is_key(key):
                 raise KeymapError(name, f"there is no key “{reveal(key)}”", word=key, known=_EXAMPLES)
@@ -88,21 +88,23 @@ def checked_keymap(chosen: Mapping[str, str]) -> dict[str, str]:
 
 
 def _is_key(key: str) -> bool:
-    while (plain := next((key.removeprefix(each) for each in _WITH if key.startswith(each)), key)) != key:
-        key = plain
+    while (
+        stripped := next((key.removeprefix(modifier) for modifier in _WITH if key.startswith(modifier)), key)
+    ) != key:
+        key = stripped
     return (len(key) == 1 and key.isprintable()) or key in _KEYS
 
 
 def _keys(name: str, keymap: Mapping[str, str]) -> Iterator[str]:
-    """The keys of an action, as Textual names them."""
+    """Yield Textual's names for the keys bound to an action."""
     text = keymap.get(name) or BY_NAME[name].key
-    for each in Binding.make_bindings([Binding(text, "none", "")]):
-        yield each.key
+    for binding in Binding.make_bindings([Binding(text, "none", "")]):
+        yield binding.key
 
 
 def _having(key: str, name: str, keymap: Mapping[str, str]) -> Iterator[str]:
-    """What on the same screen has a key."""
+    """Return the IDs of the bindings that use `key` on the same screen as `name`."""
     screens: defaultdict[str, list[str]] = defaultdict(list)
-    for each in BY_NAME:
-        screens[each.partition(".")[0]].append(each)
-    return (each for each in screens[name.partition(".")[0]] if key in _keys(each, keymap))
+    for binding_id in BY_NAME:
+        screens[binding_id.partition(".")[0]].append(binding_id)
+    return (binding_id for binding_id in screens[name.partition(".")[0]] if key in _keys(binding_id, keymap))

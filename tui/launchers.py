@@ -1,4 +1,4 @@
-"""The app's part that leaves for other programs of the operator, editor and browser, and writes files to hand on."""
+"""Launch the user's editor or browser, and export reports."""
 
 from __future__ import annotations
 
@@ -26,17 +26,16 @@ NO_PROGRAMS = "no other program can be opened from here"
 
 
 class Outside:
-    """Leaves the terminal to others, and comes back."""
+    """Runs external programs and exports in background workers."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
-        """`host` and `app` are one: it runs the workers, and it holds the files."""
         self._host, self._app = host, app
 
     def _work(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, work, group="outside")
 
     def edit(self, path: Path, line: int) -> None:
-        """Open a lock file in the operator's editor, and review what was saved when that has ended."""
+        """Open a lock file in the user's editor and reload it when the editor exits."""
         self._work(partial(self._edit, path, line))
 
     async def _edit(self, path: Path, line: int) -> None:
@@ -61,7 +60,6 @@ class Outside:
         await self._read_again(path, told=bool(code))
 
     async def _read_again(self, path: Path, *, told: bool) -> None:
-        """Review what was saved, unless that is what was read before."""
         review, differs = self._app.files.sessions[path].review, self._app.setup.differs
         if review is not None and differs is not None:
             lock_file = review.lock_file
@@ -72,7 +70,7 @@ class Outside:
         self._app.audits.open((path,))
 
     def browse(self, address: str) -> None:
-        """Open an address in the operator's browser; where there is none, it can be copied."""
+        """Open a URL in the user's browser, falling back to copying it."""
         self._work(partial(self._browse, address))
 
     async def _browse(self, address: str) -> None:
@@ -91,7 +89,7 @@ class Outside:
             self._app.say(f"opened {address}")
 
     def export(self, path: Path, files: Iterable[Path]) -> None:
-        """Write the review of some lock files, with its decisions, to a file that is not there yet."""
+        """Export the reviews and their decisions to a new file."""
         self._work(partial(self._export, path, tuple(files)))
 
     async def _export(self, path: Path, files: tuple[Path, ...]) -> None:
@@ -100,15 +98,14 @@ class Outside:
             data = await asyncio.to_thread(exported, result, path)
             await asyncio.to_thread(self._app.setup.store.save_new, Path.cwd() / path, data)
         except FileChangedError:
-            refusal = LockwardenError(f"{path} is there already, and is not replaced", hint="choose another name")
-            self._refuse("Nothing was written", refusal)
+            exists_error = LockwardenError(f"{path} is there already, and is not replaced", hint="choose another name")
+            self._refuse("Nothing was written", exists_error)
         except LockwardenError as error:
             self._refuse("Nothing was written", error)
         else:
             self._app.say(f"written: {path}, {counted(len(data), 'byte')}")
 
     def _result(self, files: tuple[Path, ...]) -> RunResult:
-        """What a report tells, of the reviews as they are decided now."""
         return RunResult(
             sources=name_sources(self._app.session.sources),
             files=tuple(map(self._file, files)),
@@ -120,8 +117,8 @@ class Outside:
         name = self._app.setup.title or str(path)
         if session.review is not None and not session.failed:
             return FileResult(path=name, review=session.review)
-        why = reason_of(session) or "it has not been read yet"
-        problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=why)
+        reason = reason_of(session) or "it has not been read yet"
+        problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
         return FileResult(path=name, problems=(problem,))
 
     def _refuse(self, title: str, error: LockwardenError) -> None:

@@ -1,4 +1,4 @@
-"""The app's part that changes policy, approvals and base: each change is looked at before it is written."""
+"""Change the policy, approvals or base revision. File edits are previewed before they are written."""
 
 from __future__ import annotations
 
@@ -38,23 +38,22 @@ from lockwarden.tui.state.ports import ReviewSetup, StandardsStore
 
 
 class _Change(Struct, frozen=True, kw_only=True):
-    """One change of a file beside the lock file; what is called blocks, and raises LockwardenError."""
+    """An edit to the policy or approvals file. The callables block and may raise LockwardenError."""
 
     edited: Callable[[], bytes]
     before: bytes
     path: Callable[[], Path]
     notes: tuple[str, ...]
-    """Sentences above the difference."""
+    """Notes shown above the diff."""
     save: Callable[[bytes], None]
     then: str = ""
-    """What is to be done once it is written."""
+    """Text appended to the success message."""
 
 
 class StandardsControl:
-    """Changes what lock files are held against."""
+    """Updates the review context of the open lock files."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
-        """`host` and `app` are one: it runs the workers, and it holds the files."""
         self._host, self._app = host, app
 
     @property
@@ -62,7 +61,7 @@ class StandardsControl:
         return self._app.setup.store
 
     def compare_with(self, base: str) -> None:
-        """Hold the lock file against its state at another revision, none when it is empty, and audit again."""
+        """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
         run_in_worker(self._host, partial(self._compare, base), group="load")
 
     async def _compare(self, base: str) -> None:
@@ -73,30 +72,32 @@ class StandardsControl:
         try:
             setup, sources = await asyncio.to_thread(self._held_to, base)
             lock_file = await asyncio.to_thread(setup.store.as_judged, review.lock_file, base=base)
-            standards = await asyncio.to_thread(setup.store.standards, lock_file, base=base)
+            review_context = await asyncio.to_thread(setup.store.standards, lock_file, base=base)
         except LockwardenError as error:
             self._refuse("This cannot be compared with", error)
             return
         self._app.setup = setup
         rebased = with_session(self._app.files, path, replace(self._app.files.sessions[path], base=base))
         if lock_file == review.lock_file:
-            self._app.show(held_against(rebased, path, standards))
-        else:  # the base names another client, by whose rules it is judged from now on
-            self._app.show(read(rebased, {path: (lock_file, setup.settings_for(lock_file), standards)}))
+            self._app.show(held_against(rebased, path, review_context))
+        else:  # The base revision selects a different client, whose rules now apply.
+            self._app.show(read(rebased, {path: (lock_file, setup.settings_for(lock_file), review_context)}))
         self._app.audits.start(sources)
 
     def _held_to(self, base: str) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
-        """What the run goes by with a base, and which sources it asks. It blocks, and raises LockwardenError."""
-        setup, asked = self._app.setup, self._app.session.sources
-        others = (session.base for path, session in self._app.files.sessions.items() if path != self._app.files.current)
-        if not base and any(others):
-            return setup, asked
-        return setup.with_base(base, asked)
+        """Return the setup and sources to use with `base`. Blocks and may raise LockwardenError."""
+        setup, sources = self._app.setup, self._app.session.sources
+        other_bases = (
+            session.base for path, session in self._app.files.sessions.items() if path != self._app.files.current
+        )
+        if not base and any(other_bases):
+            return setup, sources
+        return setup.with_base(base, sources)
 
     async def _hold_again(self) -> None:
-        """Read policy and approvals again, after one of them was written; what was audited stays.
+        """Reload the policy and approvals after a write, keeping audit results.
 
-        The open file comes first, and the others after it, since most of them share a policy.
+        The open file is updated first, then all others, since most files share a policy.
         """
         for path in dict.fromkeys((self._app.files.current, *self._app.files.sessions)):
             session = self._app.files.sessions[path]
@@ -104,43 +105,43 @@ class StandardsControl:
                 continue
             lock_file, base = session.review.lock_file, session.base
             try:
-                standards = await asyncio.to_thread(self._store.standards, lock_file, base=base)
+                review_context = await asyncio.to_thread(self._store.standards, lock_file, base=base)
             except LockwardenError as error:
                 self._refuse("This cannot be read", error)
                 return
-            now = self._app.files.sessions[path].review or session.review
-            self._app.show(held_against(self._app.files, path, standards.with_audits_of(now.standards)))
+            current_review = self._app.files.sessions[path].review or session.review
+            self._app.show(held_against(self._app.files, path, review_context.with_audits_of(current_review.standards)))
 
     def trust_key(self, use: KeyUse) -> None:
-        """Write into the policy that a key counts, once the providers were chosen and the change was looked at."""
+        """Prompt for providers, preview the change and pin the key in the policy."""
         signed = dict.fromkeys(signing.address for signing in use.signings if signing.made_here)
         offered = dict.fromkeys(signing.address for signing in use.signings)
         review = self._app.session.review
         owner = use.key.user_ids[0] if use.key.user_ids else ""
 
-        def edited(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
+        def build_content(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
             return with_signing_key(review.standards.own_policy, use.key.fingerprint, owner, patterns)
 
         self._change_policy(
             f"Trust the key {use.key.key_id} for which providers?",
             signed or offered,
-            edited,
+            build_content,
             "Only keys that the policy names for a provider count for it from then on",
             warning="" if review is None else trust_warning(review.standards.policy, use),
         )
 
     def trust_mirror(self, spec: SourceSpec) -> None:
-        """Write into the policy that a mirror vouches in the origin's place."""
+        """Add a policy rule that trusts a mirror in place of the origin registry."""
         review = self._app.session.review
         addresses = [provider.address for provider in review.providers] if review is not None else []
 
-        def edited(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
+        def build_content(review: Review, patterns: tuple[ProviderPattern, ...]) -> bytes:
             return with_mirror(review.standards.own_policy, spec.location, True, patterns)
 
         self._change_policy(
             f"Trust {name_sources((spec,))[0].id} for which providers?",
             addresses,
-            edited,
+            build_content,
             "What this mirror gives out counts for these providers, whatever their origin registry says",
         )
 
@@ -153,7 +154,7 @@ class StandardsControl:
         *,
         warning: str = "",
     ) -> None:
-        def chosen(patterns: tuple[ProviderPattern, ...] | None) -> None:
+        def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
             review = self._app.session.review
             if not patterns or review is None:
                 return
@@ -172,21 +173,21 @@ class StandardsControl:
                 )
             )
 
-        self._host.push_screen(PatternsScreen(title, tuple(addresses), warning=warning), chosen)
+        self._host.push_screen(PatternsScreen(title, tuple(addresses), warning=warning), on_dismiss)
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
-        """Record that a person accepts these hashes, once a reason was given and the record was looked at."""
+        """Prompt for a reason, preview the change and record an approval of the hashes."""
         review = self._app.session.review
         if review is None or not rows:
             return
         approvals = review.standards.own_approvals
         keys = keys_of(provider, rows)
 
-        def drafted(draft: ApprovalDraft | None) -> None:
+        def on_dismiss(draft: ApprovalDraft | None) -> None:
             if draft is None:
                 return
 
-            def edited() -> bytes:
+            def build_content() -> bytes:
                 return with_approval(
                     approvals,
                     approval_of(
@@ -206,7 +207,7 @@ class StandardsControl:
 
             self._look_and_write(
                 _Change(
-                    edited=edited,
+                    edited=build_content,
                     before=approvals.data,
                     path=lambda: self._store.approvals_path(review.lock_file),
                     notes=(
@@ -218,13 +219,15 @@ class StandardsControl:
                 )
             )
 
-        who = partial(self._store.identity, review.lock_file)
-        self._host.push_screen(ApprovalScreen(provider, rows, today=review.standards.today, who=who), drafted)
+        get_identity = partial(self._store.identity, review.lock_file)
+        self._host.push_screen(
+            ApprovalScreen(provider, rows, today=review.standards.today, who=get_identity), on_dismiss
+        )
 
     def _hold_to(self, seen: Review, keys: tuple[HashKey, ...]) -> None:
-        """Refuse to record what no longer stands as it was shown. Raises LockwardenError."""
-        now = self._app.session.review
-        if now is None or not as_seen(seen, now, keys):
+        """Raise LockwardenError if the results for these hashes have changed since they were displayed."""
+        current = self._app.session.review
+        if current is None or not as_seen(seen, current, keys):
             raise LockwardenError(
                 "results came in while the record was written, and these hashes stand otherwise now",
                 hint="look at them again, and record them once more if they are still right",
@@ -236,22 +239,22 @@ class StandardsControl:
     async def _look(self, change: _Change) -> None:
         try:
             data = await asyncio.to_thread(change.edited)
-            place = await asyncio.to_thread(change.path)
+            path = await asyncio.to_thread(change.path)
         except LockwardenError as error:
             self._refuse("Nothing was written", error)
             return
-        shown = FileDiffScreen(difference(change.before, data), title=_shown(place), notes=change.notes)
-        if await self._host.push_screen_wait(shown):
+        screen = FileDiffScreen(difference(change.before, data), title=_shown(path), notes=change.notes)
+        if await self._host.push_screen_wait(screen):
             try:
                 await asyncio.to_thread(change.save, data)
             except LockwardenError as error:
                 self._refuse("Nothing was written", error)
                 return
             await self._hold_again()
-            self._app.say(f"written: {place.name}{change.then}")
+            self._app.say(f"written: {path.name}{change.then}")
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
-        """Save a key's armor as it was offered."""
+        """Save the ASCII-armored key exactly as it was published."""
         run_in_worker(self._host, partial(self._save_armor, key, path), group="export", exclusive=False)
 
     async def _save_armor(self, key: KeySeen, path: Path) -> None:
@@ -272,6 +275,6 @@ class StandardsControl:
 
 
 def _shown(path: Path) -> str:
-    """A path as short as it is clear: from the working folder where it lies in it, whole otherwise."""
-    folder = Path.cwd()
-    return str(path.relative_to(folder) if folder in path.parents else path)
+    """Return the path relative to the working directory if it is inside it."""
+    directory = Path.cwd()
+    return str(path.relative_to(directory) if directory in path.parents else path)

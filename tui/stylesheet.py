@@ -6,9 +6,9 @@ from textual.css.stylesheet import Stylesheet
 
 
 class AppStylesheet(Stylesheet):
-    """A style sheet that is parsed anew only when a variable has another value.
+    """A stylesheet that is reparsed only when a variable changes.
 
-    Textual parses everything a second time when the first screen opens, with the colours that it had before.
+    Textual would otherwise reparse everything with the same values when the first screen opens.
     """
 
     def __init__(self, variables: dict[str, str]) -> None:
@@ -17,16 +17,15 @@ class AppStylesheet(Stylesheet):
         self._outdated = False
 
     def set_variables(self, variables: dict[str, str]) -> None:
-        """Set the colours and other values that styles name."""
         if variables != self._applied:
             self._applied = dict(variables)
             self._outdated = True
             super().set_variables(variables)
 
     def reparse(self) -> None:
-        """Parse everything whose variables have changed, otherwise only what came since.
+        """Reparse everything if variables changed, otherwise parse only new sources.
 
-        Raises StylesheetError for styles that are wrong.
+        Raises StylesheetError for invalid styles.
         """
         if self._outdated:
             super().reparse()

@@ -1,8 +1,7 @@
-"""The themes of the app. The only place where colours are written down.
+"""The app's themes. All colours are defined here.
 
-Two have colours of their own. Two more take the terminal's sixteen, whatever those are there, so that nothing may be
-told by them alone: what has the focus, the cursor and the keys that work are drawn by line and by reversed text
-(`app.tcss`).
+The two ANSI themes use the terminal's own 16 colours, which can be anything. In those themes `app.tcss` marks the
+focus, cursor and enabled keys with borders and reverse video instead.
 """
 
 from __future__ import annotations
@@ -116,7 +115,7 @@ ANSI_LIGHT: Final = Theme(
     },
 )
 THEMES: Final = (DARK, LIGHT, ANSI_DARK, ANSI_LIGHT)
-"""Those of the sixteen colours stand in the place of Textual's own of these names."""
+"""The ANSI themes replace Textual's built-in themes of the same names."""
 
 
 _LIGHT: Final = frozenset(theme.name for theme in THEMES if not theme.dark) | {
@@ -127,11 +126,11 @@ THEME_NAMES: Final = ("dark", "light", *dict.fromkeys((*(theme.name for theme in
 
 
 def fitting_theme(name: str, *, light: bool, sixteen: bool) -> str:
-    """The theme of a name, such as `dark`; for an empty one what fits a terminal's background.
+    """Resolve a name such as `dark`. An empty name selects a theme for the terminal's background.
 
-    A terminal of sixteen colours has its own; of a theme's there is left whether it is light.
+    A 16-colour terminal gets the light or dark ANSI theme instead.
     """
-    meant = {"dark": DARK.name, "light": LIGHT.name}.get(name, name) or (LIGHT if light else DARK).name
+    resolved = {"dark": DARK.name, "light": LIGHT.name}.get(name, name) or (LIGHT if light else DARK).name
     if not sixteen:
-        return meant
-    return (ANSI_LIGHT if meant in _LIGHT else ANSI_DARK).name
+        return resolved
+    return (ANSI_LIGHT if resolved in _LIGHT else ANSI_DARK).name

@@ -1,4 +1,4 @@
-"""The app's part that writes lock files: the open one, or all of them, each only while it is the one that was read."""
+"""Write lock files, unless they have changed on disk since they were read."""
 
 from __future__ import annotations
 
@@ -25,22 +25,22 @@ from lockwarden.tui.state.placeholders import Placeholder
 
 
 class LockFileWriter:
-    """Writes what was looked at."""
+    """Writes the changes that the user confirmed."""
 
     def __init__(self, host: App[int], app: ReviewApp, read: Callable[[Path], Read | Placeholder]) -> None:
-        """`host` and `app` are one; `read` reads a file that was written, and blocks."""
+        """`read` reloads a file after it is written, and blocks."""
         self._host, self._app, self._read = host, app, read
 
     def write(self, before: LockFile, data: bytes) -> None:
-        """Write what was looked at, unless the file on disk is no longer `before`, which it was compared with."""
+        """Write `data` if the file on disk still matches `before`."""
         self._work(partial(self._write_one, before, data))
 
     def write_all(self, changed: Sequence[Changed]) -> None:
-        """Write what was looked at, each file on its own: one that cannot be written does not stop the others."""
+        """Write each file independently, continuing after failures."""
         self._work(partial(self._write_each, changed))
 
     def take_back(self, before: LockFile, last: LastWrite) -> None:
-        """Write what stood there before the last write, unless the file on disk is no longer what that has written."""
+        """Revert the last write, unless the file has changed on disk since."""
         self._work(partial(self._take_back, before, last))
 
     async def _take_back(self, before: LockFile, last: LastWrite) -> None:
@@ -65,62 +65,62 @@ class LockFileWriter:
         except LockwardenError as error:
             self._refused(error)
             return
-        read = await self._read_back(path)
+        reloaded = await self._read_back(path)
         self._app.show(compared(self._app.files))
-        if read:
+        if reloaded:
             self._app.say(f"written: {counted(len(data), 'byte')}")
 
     async def _write_each(self, changed: Sequence[Changed]) -> None:
-        refused: dict[Path, LockwardenError] = {}
-        for each in changed:
+        failures: dict[Path, LockwardenError] = {}
+        for change in changed:
             try:
-                await self._write(each.before, each.after)
+                await self._write(change.before, change.after)
             except LockwardenError as error:
-                refused[each.path] = error
+                failures[change.path] = error
             else:
-                await self._read_back(each.path)
+                await self._read_back(change.path)
         self._app.show(compared(self._app.files))
-        done = f"written: {counted(len(changed) - len(refused), 'file')}"
-        if refused:
-            self._refused_some(refused, len(changed), done)
+        summary = f"written: {counted(len(changed) - len(failures), 'file')}"
+        if failures:
+            self._refused_some(failures, len(changed), summary)
         else:
-            self._app.say(done)
+            self._app.say(summary)
 
     def _refused_some(self, refused: Mapping[Path, LockwardenError], asked: int, done: str) -> None:
         stale = tuple(path for path, error in refused.items() if isinstance(error, LockFileChangedError))
-        question = Confirmation(
+        dialog = Confirmation(
             title=f"{len(refused)} of {counted(asked, 'file')} {'was' if len(refused) == 1 else 'were'} not written",
             rows=((done, ""), *((error.message, error.hint) for error in refused.values())),
             safe="Back",
             risky=f"Read {'it' if len(stale) == 1 else 'them'} again" if stale else "",
         )
 
-        def answered(again: bool | None) -> None:
-            if again:
+        def on_dismiss(reload: bool | None) -> None:
+            if reload:
                 self._app.audits.open(stale)
 
-        self._host.push_screen(ConfirmScreen(question), answered)
+        self._host.push_screen(ConfirmScreen(dialog), on_dismiss)
 
     async def _write(self, before: LockFile, after: bytes) -> None:
         await asyncio.to_thread(self._app.setup.save, Path(before.path), after, expected=before.data)
 
     async def _read_back(self, path: Path) -> bool:
-        """Read a file that was written; the audits stay."""
-        found = await asyncio.to_thread(self._read, path)
-        self._app.show(steps.written(self._app.files, path, found))
-        return not isinstance(found, Placeholder)
+        """Reload a written file, keeping audit results. Return True on success."""
+        loaded = await asyncio.to_thread(self._read, path)
+        self._app.show(steps.written(self._app.files, path, loaded))
+        return not isinstance(loaded, Placeholder)
 
     def _refused(self, error: LockwardenError) -> None:
         changed = isinstance(error, LockFileChangedError)
-        question = Confirmation(
+        dialog = Confirmation(
             title="Nothing was written",
             rows=((error.message, error.hint),),
             safe="Back",
             risky="Read it again" if changed else "",
         )
 
-        def answered(again: bool | None) -> None:
-            if again:
+        def on_dismiss(reload: bool | None) -> None:
+            if reload:
                 self._app.audits.open_selected()
 
-        self._host.push_screen(ConfirmScreen(question), answered)
+        self._host.push_screen(ConfirmScreen(dialog), on_dismiss)

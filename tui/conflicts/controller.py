@@ -1,4 +1,4 @@
-"""The app's part that reads a lock file in conflict, audits its sides, and writes what they are resolved to."""
+"""Read a conflicted lock file, audit its sides and write the resolution."""
 
 from __future__ import annotations
 
@@ -30,30 +30,28 @@ from lockwarden.tui.state.resolving import ResolvingState
 
 _GROUP: Final = "resolving"
 _PATIENCE: Final = 0.5
-"""Seconds after which a person is told that something takes long."""
 _Made = TypeVar("_Made")
 
 
 class ResolvingControl:
-    """Reads, audits, chooses and writes."""
+    """Runs the background work for the merge conflict screen."""
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
-        """`host` and `app` are one: it runs the workers, and it holds what is shown."""
         self._host, self._app = host, app
         self._worker: Worker[None] | None = None
 
     @property
     def _files(self) -> ConflictFiles:
-        found = self._app.setup.conflicts
-        assert found is not None  # noqa: S101 - or the screen is not offered
-        return found
+        files = self._app.setup.conflicts
+        assert files is not None  # noqa: S101 - or the screen is not offered
+        return files
 
     @property
     def _state(self) -> ResolvingState:
         return self._app.resolving
 
     def open(self) -> None:
-        """Read the selected lock file, and audit its sides."""
+        """Read the selected lock file and audit each side."""
         self._app.resolving = steps.begun(self._app.files.current)
         self.cancel()
         before = self._worker
@@ -70,14 +68,14 @@ class ResolvingControl:
             if conflict is None:
                 return
             reviews = await self._audited(conflict)
-            made = await asyncio.to_thread(self._files.resolved, conflict, reviews, self._state.choices)
+            resolved = await asyncio.to_thread(self._files.resolved, conflict, reviews, self._state.choices)
         except LockwardenError as error:
             self._app.resolving = steps.failed(self._state, error)
             return
-        self._app.resolving = steps.audited(self._state, reviews, made)
+        self._app.resolving = steps.audited(self._state, reviews, resolved)
 
     async def _audited(self, conflict: ConflictedLockFile) -> tuple[Review, ...]:
-        """The reviews of the sides; what a merge that goes on has brought configures none of it."""
+        """Audit each side. During a merge, use the configuration from HEAD so that incoming changes cannot alter it."""
         session, setup = self._app.session, self._app.setup
         files, sources = self._files, session.sources
         if conflict.is_unfinished:
@@ -88,15 +86,14 @@ class ResolvingControl:
         return await files.audited(conflict, sources, session.platforms)
 
     def cancel(self) -> None:
-        """Give reading and auditing up."""
         if self._worker is not None:
             self._worker.cancel()
 
     def take_next(self, provider: ResolvedProvider) -> None:
-        """Take another version of one provider."""
+        """Select the provider's next candidate version."""
 
         async def take() -> None:
-            now = next(
+            current = next(
                 (
                     resolved_provider
                     for resolved_provider in self._state.providers
@@ -104,17 +101,17 @@ class ResolvingControl:
                 ),
                 None,
             )
-            if now is not None:
-                await self._choose(steps.next_version(self._state, now))
+            if current is not None:
+                await self._choose(steps.next_version(self._state, current))
 
         self._queue(take)
 
     def take_all(self, which: str) -> None:
-        """Take the version of a side, or the higher one, of every provider, whatever was chosen before."""
+        """Select one side's version, or the higher version, for every provider, overriding earlier choices."""
         self._queue(partial(self._choose, Choices(all=Bound(which) if which in set(Bound) else which)))
 
     def _queue(self, work: Callable[[], Coroutine[None, None, None]]) -> None:
-        """Do what a key asks for once everything is done that keys before it asked for."""
+        """Run a task after all previously queued tasks have finished."""
         after = partial(self._after, self._worker, work)
         self._worker = run_in_worker(self._host, after, group=_GROUP, exclusive=False)
 
@@ -123,42 +120,42 @@ class ResolvingControl:
         if state.conflict is None or not state.reviews:
             return
         try:
-            made = await self._aside(partial(self._files.resolved, state.conflict, state.reviews, choices))
+            resolved = await self._aside(partial(self._files.resolved, state.conflict, state.reviews, choices))
         except LockwardenError as error:
             self._refuse("That cannot be taken", error)
             return
         if self._state.conflict is state.conflict:
-            self._app.resolving = steps.chosen(self._state, choices, made)
+            self._app.resolving = steps.chosen(self._state, choices, resolved)
 
     async def _aside(self, work: Callable[[], _Made]) -> _Made:
-        """Do what may take long for a large file in a thread; where it does, that is told."""
-        making = asyncio.ensure_future(asyncio.to_thread(work))
-        done, _ = await asyncio.wait({making}, timeout=_PATIENCE)
+        """Run a task in a thread and show a notice if it is slow."""
+        future = asyncio.ensure_future(asyncio.to_thread(work))
+        done, _ = await asyncio.wait({future}, timeout=_PATIENCE)
         if not done:
             self._app.say("working it out: this is a large conflict")
-        return await making
+        return await future
 
     def look(self, *, writing: bool) -> None:
-        """Show the difference, and write it when a person agrees."""
+        """Show the diff. If `writing` is true, write the file once the user confirms."""
         self._queue(partial(self._look, writing=writing))
 
     async def _look(self, *, writing: bool) -> None:
-        made = self._state.made
-        if made is None or made.after is None:
+        resolved = self._state.made
+        if resolved is None or resolved.after is None:
             return
-        shown = FileDiffScreen(
-            await self._aside(partial(difference, made.resolution.conflict.data, made.after)),
+        screen = FileDiffScreen(
+            await self._aside(partial(difference, resolved.resolution.conflict.data, resolved.after)),
             title=self._app.lock_file_title,
-            notes=tuple(_notes(made)),
+            notes=tuple(_notes(resolved)),
             writing=writing,
         )
 
-        def answered(agreed: bool | None) -> None:
-            if agreed:
-                run_in_worker(self._host, partial(self._write, made), group="write")
+        def on_dismiss(confirmed: bool | None) -> None:
+            if confirmed:
+                run_in_worker(self._host, partial(self._write, resolved), group="write")
 
-        if self._state.made is made and isinstance(self._host.screen, ResolvingScreen):
-            self._host.push_screen(shown, answered)
+        if self._state.made is resolved and isinstance(self._host.screen, ResolvingScreen):
+            self._host.push_screen(screen, on_dismiss)
 
     async def _write(self, made: ResolvedFile) -> None:
         try:
@@ -172,18 +169,17 @@ class ResolvingControl:
         self._app.say("written; git add marks it as resolved")
 
     def _refuse(self, title: str, error: LockwardenError) -> None:
-        question = Confirmation(title=title, rows=((error.message, error.hint),), safe="Back")
-        self._host.push_screen(ConfirmScreen(question))
+        dialog = Confirmation(title=title, rows=((error.message, error.hint),), safe="Back")
+        self._host.push_screen(ConfirmScreen(dialog))
 
 
 def _notes(made: ResolvedFile) -> list[str]:
-    """What stands above the difference."""
-    found = made.resolution
-    notes = [f"{counted(len(found.providers), 'provider')} of several sides become one each"]
-    left = [
-        out_hash.row for provider in found.providers for out_hash in provider.left_out if not out_hash.other_version
+    resolution = made.resolution
+    notes = [f"{counted(len(resolution.providers), 'provider')} of several sides become one each"]
+    omitted_rows = [
+        omitted.row for provider in resolution.providers for omitted in provider.left_out if not omitted.other_version
     ]
-    if left:
-        notes.append(f"left out, since nobody vouches for it or it was not checked: {verdict_words(left)}")
-    notes += [f"{provider.address}: " + note for provider in found.providers for note in provider.notes]
+    if omitted_rows:
+        notes.append(f"left out, since nobody vouches for it or it was not checked: {verdict_words(omitted_rows)}")
+    notes += [f"{provider.address}: " + note for provider in resolution.providers for note in provider.notes]
     return notes

@@ -1,4 +1,4 @@
-"""A lock file in conflict: two lines for each provider, everything for the pane beside them. Pure."""
+"""Render the provider list and detail pane of the merge conflict screen."""
 
 from __future__ import annotations
 
@@ -17,81 +17,84 @@ from lockwarden.tui.render.text import lines, plain, shorten, shorten_start, spa
 from lockwarden.tui.state.resolving import ResolvingState, versions_of
 
 _LEFT = 8
-"""Cells that a name keeps at least."""
 
 
 def look_of(provider: ResolvedProvider) -> Look:
-    """Whether it can be written, and whether something is open or speaks against what a side has."""
+    """Return the indicator for a provider: unresolvable or with findings, incomplete, or clean."""
     if provider.entry is None or provider.refused:
         return TONES[Tone.AGAINST]
-    if any(out_hash.row.verdict.is_finding and not out_hash.other_version for out_hash in provider.left_out):
+    if any(omitted.row.verdict.is_finding and not omitted.other_version for omitted in provider.left_out):
         return TONES[Tone.AGAINST]
     return TONES[Tone.OPEN] if provider.open else TONES[Tone.FOR]
 
 
 def provider_rows(provider: ResolvedProvider, width: int) -> Content:
-    """A provider of the list: what is taken, and below what that holds."""
-    look = look_of(provider)
-    version = Content.styled(shorten(str(provider.version), max(_LEFT, width // 2)), look.style)
+    """Render a provider's selected version and hash counts on two lines."""
+    indicator = look_of(provider)
+    version = Content.styled(shorten(str(provider.version), max(_LEFT, width // 2)), indicator.style)
     short = f"{provider.address.namespace}/{provider.address.type}"
     name = plain(shorten_start(short, max(_LEFT, width - version.cell_length - 4)), "bold")
     if provider.entry is None:
-        told = "no hash can be accepted" if provider.refused else "nothing of it is confirmed"
+        text = "no hash can be accepted" if provider.refused else "nothing of it is confirmed"
     else:
-        told = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
-    left = sum(not out_hash.other_version for out_hash in provider.left_out)
-    more = f", {left} left out" if left else ""
-    below = Content.styled(shorten(f"{told}{more}", max(_LEFT, width - 2)), QUIET)
-    return spaced(glyph(look) + Content(" ") + name, version) + Content("\n  ") + below
+        text = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
+    omitted_count = sum(not omitted.other_version for omitted in provider.left_out)
+    suffix = f", {omitted_count} left out" if omitted_count else ""
+    second_line = Content.styled(shorten(f"{text}{suffix}", max(_LEFT, width - 2)), QUIET)
+    return spaced(glyph(indicator) + Content(" ") + name, version) + Content("\n  ") + second_line
 
 
 def summary_rows(state: ResolvingState, width: int) -> Content:
-    """How several sides came into the file, which they are, and whether it can be written."""
-    conflict, made = state.conflict, state.made
+    """Render the cause of the conflict, its sides and whether the resolution can be written."""
+    conflict, resolved = state.conflict, state.made
     if conflict is None:
         return Content("")
     rows = [*hanging(Content(""), plain(f"{state.path}: {conflict_words(conflict)}", "bold"), width)]
     sides = ", ".join(f"{side.name} ({side.label})" if side.label else side.name for side in conflict.sides)
     rows += hanging(Content(""), plain(shorten(sides, max(_LEFT, 2 * width)), QUIET), width)
-    if made is not None and made.resolution.unresolved:
+    if resolved is not None and resolved.resolution.unresolved:
         names = ", ".join(
-            f"{provider.address.namespace}/{provider.address.type}" for provider in made.resolution.unresolved
+            f"{provider.address.namespace}/{provider.address.type}" for provider in resolved.resolution.unresolved
         )
         rows += sentence(TONES[Tone.AGAINST], f"cannot be written: nothing is confirmed of {names}", width)
-    elif made is not None:
-        writes = with_keys("⟨write resolved⟩ writes it after a look")
-        alike = len(made.resolution.alike)
-        told = f"{counted(len(state.providers), 'provider')} in conflict, {alike} alike; {writes}"
-        rows += sentence(TONES[Tone.FOR], told, width)
+    elif resolved is not None:
+        key_hint = with_keys("⟨write resolved⟩ writes it after a look")
+        identical = len(resolved.resolution.alike)
+        text = f"{counted(len(state.providers), 'provider')} in conflict, {identical} alike; {key_hint}"
+        rows += sentence(TONES[Tone.FOR], text, width)
     return lines(*rows)
 
 
 def provider_detail(provider: ResolvedProvider, width: int) -> Iterator[Content]:
-    """Everything about a provider: each side, what is taken, what is left out of it and why."""
+    """Render each side's entry, the selected version, and the omitted and retained hashes."""
     yield from labelled("Provider", str(provider.address), width)
     for candidate in provider.candidates:
         entry = candidate.entry
         constraints = f" ({entry.constraints})" if entry.constraints else ""
         yield from labelled(candidate.side, f"{entry.version}{constraints}, line {entry.line}", width)
-        told = verdict_words(row for row in candidate.review.rows if row.locked) or "no hash at all"
-        yield from labelled("", plain(told, QUIET), width)
-    taken = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
-    yield from labelled("Taken", plain(f"{provider.version}, {provider.why}", taken.style), width)
+        text = verdict_words(row for row in candidate.review.rows if row.locked) or "no hash at all"
+        yield from labelled("", plain(text, QUIET), width)
+    indicator = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
+    yield from labelled("Taken", plain(f"{provider.version}, {provider.why}", indicator.style), width)
     if len(versions_of(provider)) > 1:
         yield from labelled("", plain(with_keys("⟨take⟩ takes another version"), QUIET), width)
     for note in provider.notes:
         yield from sentence(TONES[Tone.NOTE], note, width)
-    alarming = [out_hash for out_hash in provider.left_out if not out_hash.other_version]
-    if alarming:
+    rejected = [omitted for omitted in provider.left_out if not omitted.other_version]
+    if rejected:
         yield from heading("Left out", width)
-    for left in alarming:
-        yield from sentence(VERDICTS[left.row.verdict], f"{left.row.verdict} {left.row.hash}", width)
-        yield from hanging(Content("  "), plain(f"of {' and '.join(left.sides)}", QUIET), width)
-        for reason in left.row.reasons:
+    for omitted_hash in rejected:
+        yield from sentence(
+            VERDICTS[omitted_hash.row.verdict], f"{omitted_hash.row.verdict} {omitted_hash.row.hash}", width
+        )
+        yield from hanging(Content("  "), plain(f"of {' and '.join(omitted_hash.sides)}", QUIET), width)
+        for reason in omitted_hash.row.reasons:
             yield from _reason(reason, width)
-    others = len(provider.left_out) - len(alarming)
-    if others:
-        yield from sentence(TONES[Tone.NOTE], f"{counted(others, 'hash', 'hashes')} of another version left out", width)
+    other_version_count = len(provider.left_out) - len(rejected)
+    if other_version_count:
+        yield from sentence(
+            TONES[Tone.NOTE], f"{counted(other_version_count, 'hash', 'hashes')} of another version left out", width
+        )
     if provider.kept:
         yield from heading("Written", width)
     for row in provider.kept:

@@ -1,6 +1,4 @@
-"""A lock file in conflict: what each side locks, what is confirmed of it, and what is taken; then writing, after a look
-at the difference.
-"""
+"""The screen for comparing the sides of a conflicted lock file and resolving it."""
 
 from __future__ import annotations
 
@@ -28,10 +26,10 @@ from lockwarden.tui.widgets.titles import retitle
 
 
 class ResolvedList(LineList[int]):
-    """A list by place; which provider is selected is up to whoever hears of it."""
+    """The conflicting providers, keyed by index."""
 
     class ResolvedProviderChosen(Message):
-        """A person moved to a provider."""
+        """The user moved the cursor to a provider."""
 
         def __init__(self, place: int) -> None:
             super().__init__()
@@ -42,35 +40,30 @@ class ResolvedList(LineList[int]):
         self._providers: tuple[ResolvedProvider, ...] = ()
 
     def show(self, state: ResolvingState) -> None:
-        """Show another moment."""
         self._providers = state.providers
         retitle(self, Content("In conflict"), Content(""))
         self.show_entries(range(len(self._providers)), state.selected if self._providers else None)
 
     @property
     def entry_height(self) -> int:
-        """Always two lines."""
         return 2
 
     def content_of(self, key: int, width: int) -> Content:
-        """The lines of a provider."""
         rows = [
             content.truncate(width, ellipsis=True) for content in provider_rows(self._providers[key], width).split("\n")
         ]
         return Content("\n").join(rows)
 
     def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - its text stands beside it
-        """Tell where a person moved."""
         self.post_message(self.ResolvedProviderChosen(key))
 
 
 _BESIDE: Final = 110
-"""Cells from which on the text of a provider fits beside the list."""
 _NEEDING: Final = frozenset({"take", "take_all", "diff", "write"})
 
 
 class ResolvingScreen(SpeakingScreen):
-    """Shows the app's lock file in conflict; nothing is written but by its `w`."""
+    """Shows a conflicted lock file. Only the write action modifies it."""
 
     CSS_PATH = "resolving.tcss"
     AUTO_FOCUS = "#resolved-list"
@@ -82,11 +75,9 @@ class ResolvingScreen(SpeakingScreen):
 
     @property
     def state(self) -> ResolvingState:
-        """What the app knows of it."""
         return self.lockwarden.resolving
 
     def compose(self) -> ComposeResult:
-        """Its sides, the providers, and everything about the selected one."""
         yield ProseView(id="resolving-summary")
         yield PlaceholderView(id="resolving-placeholder")
         with Horizontal(id="resolving-panes"):
@@ -97,12 +88,11 @@ class ResolvingScreen(SpeakingScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        """Follow the app."""
         self.query_one("#resolved-detail").border_title = Content("Both sides")
         self.watch(self.app, "resolving", self._draw)
 
     def on_resize(self) -> None:
-        """Put the text beside the list, or below it."""
+        """Place the detail pane beside or below the list."""
         self.set_class(self.size.width >= _BESIDE, "-beside")
 
     def _draw(self, before: ResolvingState | None, now: ResolvingState) -> None:
@@ -119,7 +109,6 @@ class ResolvingScreen(SpeakingScreen):
         self.refresh_bindings()
 
     def why_not(self, action: str) -> str:
-        """Why a key does nothing now."""
         state, name = self.state, action.partition("(")[0]
         if name in _NEEDING and (state.made is None or state.placeholder is not None):
             return "the sides were not audited yet"
@@ -136,38 +125,33 @@ class ResolvingScreen(SpeakingScreen):
         self._select(event.place)
 
     def _select(self, place: int | None) -> None:
-        """Select where the cursor is: it moves at once and tells of it later, and the next key may come before that."""
+        """Sync the selection with the cursor, since the next key can arrive before the cursor's message."""
         if place is not None and place != self.state.selected:
             self.lockwarden.resolving = with_selected(self.state, place)
 
     def action_take(self) -> None:
-        """Take the next version of the selected provider."""
+        """Switch the selected provider to its next candidate version."""
         self._select(self.query_one(ResolvedList).on_the_way)
         if self.state.provider is not None:
             self.lockwarden.resolving_work.take_next(self.state.provider)
 
     def action_take_all(self, which: str) -> None:
-        """Take the version of one side, or the higher one, of every provider."""
+        """Select one side's version, or the higher version, for every provider."""
         self.lockwarden.resolving_work.take_all(which)
 
     def action_diff(self) -> None:
-        """Look at the difference."""
         self.lockwarden.resolving_work.look(writing=False)
 
     def action_write(self) -> None:
-        """Write it, after a look at the difference."""
         self.lockwarden.resolving_work.look(writing=True)
 
     def action_read_again(self) -> None:
-        """Read the file again, and audit both sides anew."""
         self.lockwarden.resolving_work.open()
 
     def action_help(self) -> None:
-        """Show all keys."""
         self.app.push_screen(HelpScreen(self))
 
     def action_close(self) -> None:
-        """Go back."""
         self.lockwarden.resolving_work.cancel()
         self.dismiss(None)
 

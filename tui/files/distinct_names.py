@@ -1,4 +1,4 @@
-"""Cuts long names so that no two of them look alike: where they differ stays. Pure."""
+"""Truncate long names while keeping them distinguishable."""
 
 from __future__ import annotations
 
@@ -13,62 +13,62 @@ _CUT: Final = "…"
 
 
 def distinct_names(names: Sequence[str], width: int) -> list[str]:
-    """The names, each in so many cells at most, and different where they are different, if that is possible at all."""
-    whole = {each: reveal(each) for each in dict.fromkeys(names)}
-    cut = _cut(tuple(dict.fromkeys(whole.values())), width)
-    taken: set[str] = set()
-    told: dict[str, str] = {}
-    for each in whole.values():
-        if each not in told:
-            told[each] = _unlike(cut[each], taken, width)
-            taken.add(told[each])
-    return [told[whole[name]] for name in names]
+    """Truncate names to `width` cells, keeping different names distinct where possible."""
+    escaped = {name: reveal(name) for name in dict.fromkeys(names)}
+    shortened = _cut(tuple(dict.fromkeys(escaped.values())), width)
+    used: set[str] = set()
+    labels: dict[str, str] = {}
+    for name in escaped.values():
+        if name not in labels:
+            labels[name] = _unlike(shortened[name], used, width)
+            used.add(labels[name])
+    return [labels[escaped[name]] for name in names]
 
 
 def _cut(names: Sequence[str], width: int) -> dict[str, str]:
-    """Each name cut in its middle; those that look alike then without what they begin with, as often as it takes."""
-    alike: defaultdict[str, list[str]] = defaultdict(list)
+    """Truncate each name in the middle, recursively dropping the common prefix of names that collide."""
+    collisions: defaultdict[str, list[str]] = defaultdict(list)
     for name in names:
-        alike[shorten_middle(name, width)].append(name)
-    found: dict[str, str] = {}
-    for text, those in alike.items():
-        if len(those) == 1:
-            found[those[0]] = text
+        collisions[shorten_middle(name, width)].append(name)
+    shortened: dict[str, str] = {}
+    for text, group in collisions.items():
+        if len(group) == 1:
+            shortened[group[0]] = text
             continue
-        shared = os.path.commonprefix(those)  # noqa: RUF071 - of letters, not of folders
-        start = _start(shared, width)
+        prefix = os.path.commonprefix(group)  # noqa: RUF071 - of letters, not of folders
+        start = _start(prefix, width)
         if start <= len(_CUT):
-            found.update(dict.fromkeys(those, text))
+            shortened.update(dict.fromkeys(group, text))
             continue
-        rests = {each: f"{_CUT}{each[start:]}" for each in those}
-        ends = {each: shorten(rest, width) for each, rest in rests.items()}
-        if _tell_more(ends.values(), [shorten_middle(rest, width) for rest in rests.values()]):
-            found.update(ends)
+        suffixes = {full_name: f"{_CUT}{full_name[start:]}" for full_name in group}
+        end_truncated = {full_name: shorten(suffix, width) for full_name, suffix in suffixes.items()}
+        if _tell_more(end_truncated.values(), [shorten_middle(suffix, width) for suffix in suffixes.values()]):
+            shortened.update(end_truncated)
             continue
-        cut = _cut(tuple(rests.values()), width)
-        found.update({each: cut[rest] for each, rest in rests.items()})
-    return found
+        short_suffixes = _cut(tuple(suffixes.values()), width)
+        shortened.update({full_name: short_suffixes[suffix] for full_name, suffix in suffixes.items()})
+    return shortened
 
 
 def _tell_more(ends: Collection[str], middles: Collection[str]) -> bool:
-    """Whether names that are cut at their end all differ, and those that are cut in their middle do not."""
+    """Return True if truncating at the end keeps the names distinct and truncating in the middle does not."""
     return len(set(middles)) < len(middles) and len(set(ends)) == len(ends)
 
 
 def _start(shared: str, width: int) -> int:
-    """Where to begin behind what names share: at a folder's name where the difference is near enough to it."""
-    folder = shared.rfind("/", 0, len(shared)) + 1
-    return folder if len(shared) - folder < width // 4 else len(shared)
+    """Return how much of the common prefix to drop, preferring a nearby directory boundary."""
+    directory_start = shared.rfind("/", 0, len(shared)) + 1
+    return directory_start if len(shared) - directory_start < width // 4 else len(shared)
 
 
 def _unlike(text: str, taken: set[str], width: int) -> str:
-    """The text, or with a number at its end where another one is the same."""
-    number, told = 1, text
-    while told in taken:
+    """Append a number to the text if it is already in use."""
+    number, candidate = 1, text
+    while candidate in taken:
         number += 1
-        mark = f"~{number}"
-        kept = text
-        while kept and cells(kept) + len(mark) > width:
-            kept = kept[:-1]
-        told = f"{kept}{mark}"
-    return told
+        suffix = f"~{number}"
+        stem = text
+        while stem and cells(stem) + len(suffix) > width:
+            stem = stem[:-1]
+        candidate = f"{stem}{suffix}"
+    return candidate

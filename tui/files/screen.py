@@ -1,4 +1,4 @@
-"""The lock files of a run: what the audit means for each, and where they lock the same provider differently."""
+"""The screen that lists all lock files with their status and drift."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 
 class FilesScreen(SpeakingScreen):
-    """Lies below every review that is opened from it."""
+    """The root screen when several lock files are reviewed."""
 
     CSS_PATH = "files.tcss"
     AUTO_FOCUS = "#files"
@@ -58,17 +58,15 @@ class FilesScreen(SpeakingScreen):
         super().__init__()
         self._lines = FileLines()
         self._told_of: tuple[object, ...] | None = None
-        """What the line about all files was drawn from."""
+        """The inputs of the last rendered summary."""
         self._left: dict[Path, ReviewState] = {}
-        """Where a person was in reviews that were opened before."""
+        """The state of previously opened reviews."""
 
     @property
     def files(self) -> Files:
-        """All files as they are now."""
         return self.lockwarden.files
 
     def compose(self) -> ComposeResult:
-        """The parts from top to bottom."""
         yield AuditProgress(id="title")
         yield PulseLine(self.lockwarden.audits.moment)
         yield ProseView(id="summary")
@@ -80,7 +78,6 @@ class FilesScreen(SpeakingScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        """Follow the files."""
         self.query_one("#file-detail").border_title = Content("This file")
         self.query_one("#summary", ProseView).show(self._summary)
         self.query_one("#file-detail ProseView", ProseView).show(lambda width: render_file(self.files, width))
@@ -93,9 +90,9 @@ class FilesScreen(SpeakingScreen):
         title.against = now.session.base
         title.sources = tuple(ref.id for ref in name_sources(now.session.sources))
         self.query_one(FileList).show(now)
-        told_of = (now.sessions, now.progress.phase, now.chosen, now.changes_only)
-        if self._told_of is None or any(each is not told for each, told in zip(told_of, self._told_of, strict=True)):
-            self._told_of = told_of
+        summary_key = (now.sessions, now.progress.phase, now.chosen, now.changes_only)
+        if self._told_of is None or any(new is not old for new, old in zip(summary_key, self._told_of, strict=True)):
+            self._told_of = summary_key
             self.query_one("#summary", ProseView).show(self._summary)
         self.query_one("#file-detail ProseView", ProseView).show(lambda width: render_file(self.files, width))
         if before is not None and before.current != now.current:
@@ -108,16 +105,15 @@ class FilesScreen(SpeakingScreen):
         return render_summary(summary, width, chosen=files.chosen, changes_only=files.changes_only)
 
     async def on_click(self, event: events.Click) -> None:
-        """Choose the count that was clicked."""
-        if chosen := event.style.meta.get(LISTS):
-            self.lockwarden.show(with_chosen(self.files, chosen))
+        """Apply the filter or run the action of the clicked count."""
+        if status := event.style.meta.get(LISTS):
+            self.lockwarden.show(with_chosen(self.files, status))
         elif action := event.style.meta.get(DOES):
             await self.perform(action)
-        elif words := event.style.meta.get(FILTERS):
-            self._open(parse_filter(words))
+        elif query := event.style.meta.get(FILTERS):
+            self._open(parse_filter(query))
 
     def why_not(self, action: str) -> str:
-        """Why a key does nothing now."""
         match action.partition("(")[0]:
             case "write" | "diff":
                 return "" if self._lines.summary(self.files).unwritten else "no decision changes a lock file yet"
@@ -126,8 +122,8 @@ class FilesScreen(SpeakingScreen):
                 running = self.files.progress.running and not stale
                 return "the audit is still running; ⟨files back⟩ cancels it" if running else ""
             case "back":
-                narrowed = self.files.words or self.files.chosen
-                busy = self.files.progress.running or narrowed or not self._in_list
+                is_filtered = self.files.words or self.files.chosen
+                busy = self.files.progress.running or is_filtered or not self._in_list
                 return "" if busy else "no audit is running; ⟨files leave⟩ leaves"
             case "objection":
                 summary = self._lines.summary(self.files)
@@ -135,8 +131,8 @@ class FilesScreen(SpeakingScreen):
             case "changes_only":
                 if self.files.has_changes or self.files.changes_only:
                     return ""
-                based = any(session.base for session in self.files.sessions.values())
-                return "no change touches any file here" if based else "there is no base to compare with"
+                has_base = any(session.base for session in self.files.sessions.values())
+                return "no change touches any file here" if has_base else "there is no base to compare with"
             case "modules":
                 return why_no_modules(self)
             case "resolve":
@@ -145,8 +141,8 @@ class FilesScreen(SpeakingScreen):
                 return "" if resolvable else "this lock file is in no conflict"
             case "drift":
                 session = self.files.session
-                told = self.files.drifts_of(session) or self.files.both_of(session)
-                return "" if told else "no other file locks it differently"
+                drift = self.files.drifts_of(session) or self.files.both_of(session)
+                return "" if drift else "no other file locks it differently"
             case _:
                 return ""
 
@@ -158,9 +154,9 @@ class FilesScreen(SpeakingScreen):
 
     def go_to_file(self, path: Path) -> None:
         """Open the review of a file, from the list or from another review."""
-        above = self.app.screen
-        if isinstance(above, ReviewScreen):
-            above.dismiss(None)
+        active_screen = self.app.screen
+        if isinstance(active_screen, ReviewScreen):
+            active_screen.dismiss(None)
         files = (
             self.files if path in self.files.listed else replace(self.files, words=(), chosen="", changes_only=False)
         )
@@ -170,46 +166,42 @@ class FilesScreen(SpeakingScreen):
         self.call_later(self.action_open)
 
     def action_open(self) -> None:
-        """Open the review of the selected file where it was left; nothing is audited again."""
+        """Open the selected file's review at its previous position, without re-running the audit."""
         self._open()
 
     def action_resolve(self) -> None:
-        """Open the selected file, which is in conflict: its review shows both sides."""
+        """Open the selected file's review, which opens the conflict screen."""
         self._open()
 
     def _open(self, chosen: Filter = NO_FILTER) -> None:
         path, review = self.files.current, ReviewScreen()
-        left = self._left.get(path, ReviewState())
-        review.set_reactive(ReviewScreen.state, replace(left, filter=chosen) if chosen.active else left)
+        saved_state = self._left.get(path, ReviewState())
+        review.set_reactive(ReviewScreen.state, replace(saved_state, filter=chosen) if chosen.active else saved_state)
 
-        def closed(_: None) -> None:
+        def save_state(_: None) -> None:
             self._left[path] = review.state
 
-        self.app.push_screen(review, closed)
+        self.app.push_screen(review, save_state)
 
     def action_edit(self) -> None:
-        """Open the selected lock file in the operator's editor."""
         self.lockwarden.outside.edit(self.files.current, 1)
 
     def action_export(self) -> None:
-        """Export the reviews of all files, once it is said to which file."""
         open_export(self, f"the reviews of {len(self.files.sessions)} lock files", lambda: self.files.sessions)
 
     def action_modules(self) -> None:
-        """Look at the module calls beside the selected lock file."""
         open_modules(self)
 
     def action_objection(self, step: int) -> None:
-        """Go to the next or the previous file that something speaks against."""
+        """Select the next or previous file that changed or has findings."""
         if (path := next_objection(self.files, step)) is not None:
             self.lockwarden.show(selected(self.files, path))
 
     def action_changes_only(self) -> None:
-        """List what the change touches, or everything."""
+        """Toggle between changed files and all files."""
         self.lockwarden.show(with_changes_only(self.files))
 
     def action_filter(self) -> None:
-        """Open the filter."""
         self.query_one(FilterLine).open()
 
     @on(Input.Changed, "#filter")
@@ -221,7 +213,7 @@ class FilesScreen(SpeakingScreen):
         self._close_filter(keep=True)
 
     def _close_filter(self, *, keep: bool) -> None:
-        """Leave the filter's line, with the filter or without."""
+        """Close the filter input, keeping or clearing the filter."""
         if not keep:
             self.query_one(FilterLine).clear()
             self.lockwarden.show(with_chosen(with_words(self.files, ""), self.files.chosen))
@@ -229,15 +221,14 @@ class FilesScreen(SpeakingScreen):
         self.query_one(FilterLine).stay(shown=bool(self.files.words))
 
     def action_drift(self) -> None:
-        """Read on where the selected file is locked differently elsewhere."""
+        """Focus the pane that shows the selected file's drift."""
         self.query_one("#file-detail").focus()
 
     def action_sources(self) -> None:
-        """Choose sources and platforms for all files."""
         open_sources(self)
 
     def action_ask_again(self) -> None:
-        """Read what could not be read once more, and audit everything again."""
+        """Reload unreadable or stale files and re-run the audit."""
         sessions = self.files.sessions.items()
         unread = tuple(path for path, session in sessions if session.placeholder is not None or session.stale)
         if unread:
@@ -250,7 +241,7 @@ class FilesScreen(SpeakingScreen):
         return not self.is_mounted or self.query_one(FileList).has_focus
 
     def action_back(self) -> None:
-        """Go back to the list; there, give the running audit up."""
+        """Clear the filter, return to the list or cancel the audit, whichever applies first."""
         if isinstance(self.focused, Input) or ((self.files.words or self.files.chosen) and self._in_list):
             self._close_filter(keep=False)
         elif not self._in_list:
@@ -259,45 +250,41 @@ class FilesScreen(SpeakingScreen):
             cancel_audit(self)
 
     def action_diff(self) -> None:
-        """Look at what the decisions change in all files."""
         self._open_diff(writing=False)
 
     def action_write(self) -> None:
-        """Write all files with changes, after a look at the difference."""
         self._open_diff(writing=True)
 
     @work(group="look", exclusive=True, exit_on_error=False)
     async def _open_diff(self, *, writing: bool, agreed: Sequence[Changed] | None = None) -> None:
-        """Show the difference. What a person has `agreed` to is written at once, if it is still the same."""
+        """Show the diff, or write the `confirmed` changes if they are still current."""
         try:
             changed = await asyncio.to_thread(changed_files, self.files, self.lockwarden.setup.second_reader)
         except LockwardenError as error:
-            question = Confirmation(title="This cannot be written", rows=((error.message, error.hint),), safe="Back")
-            self.app.push_screen(ConfirmScreen(question))
+            dialog = Confirmation(title="This cannot be written", rows=((error.message, error.hint),), safe="Back")
+            self.app.push_screen(ConfirmScreen(dialog))
             return
 
         if agreed is not None and shown_of(agreed) == shown_of(changed):
             self.lockwarden.writing.write_all(changed)
             return
 
-        def answered(yes: bool | None) -> None:
-            if yes:
-                warnings = (warning for each in changed for warning in each.warnings)
+        def on_dismiss(accepted: bool | None) -> None:
+            if accepted:
+                warnings = (warning for change in changed for warning in change.warnings)
                 write = partial(self._open_diff, writing=True, agreed=changed)
                 once_stripping_is_confirmed(self, warnings, write)
 
         notes = () if agreed is None else (CHANGED_MEANWHILE,)
-        self.app.push_screen(FilesDiffScreen(changed, writing=writing, notes=notes), answered)
+        self.app.push_screen(FilesDiffScreen(changed, writing=writing, notes=notes), on_dismiss)
 
     def action_help(self) -> None:
-        """Show all keys."""
         self.app.push_screen(HelpScreen(self))
 
     async def action_leave(self) -> None:
-        """Leave; asks when decisions of any file would be lost."""
+        """Quit, prompting first if any file has unsaved decisions."""
         await self.app.run_action("app.quit")
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
-        """Show a fault of our own as what it is."""
         if event.state is WorkerState.ERROR and event.worker.error is not None:
             self.lockwarden.show_fault(event.worker.error)

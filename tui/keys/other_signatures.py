@@ -1,4 +1,4 @@
-"""Signatures beside GPG's on the screen of keys: a line for the list, everything for the pane beside it. Pure."""
+"""Render non-GPG signatures on the signing keys screen."""
 
 from __future__ import annotations
 
@@ -44,20 +44,19 @@ _OPEN_STATES: Final = frozenset({EvidenceState.UNSUPPORTED, EvidenceState.LOG_PR
 
 
 def is_loud(signing: OtherSigning) -> bool:
-    """Whether somebody has to look at the signature before anything else."""
+    """Return True if the signature is invalid and should be listed first."""
     return signing.signature.state in _LOUD
 
 
 def other_row(signing: OtherSigning, width: int) -> Content:
-    """One signature: by whom, its scheme, what came of it and for whom it is."""
-    seen = signing.signature
-    name = "unknown key" if seen.state is EvidenceState.NO_KNOWN_KEY else seen.signer.name or "unknown signer"
-    told = f"{'named by the policy' if seen.counts else seen.state.label}, {provider_name(signing.address)}"
-    return list_row(_look(signing), name, seen.scheme, told, width)
+    """Render a signature's signer, scheme, state and provider."""
+    signature = signing.signature
+    name = "unknown key" if signature.state is EvidenceState.NO_KNOWN_KEY else signature.signer.name or "unknown signer"
+    text = f"{'named by the policy' if signature.counts else signature.state.label}, {provider_name(signing.address)}"
+    return list_row(_look(signing), name, signature.scheme, text, width)
 
 
 def other_detail(signing: OtherSigning, width: int) -> Content:
-    """Everything about one signature that is not GPG's."""
     return lines(*_detail(signing, width))
 
 
@@ -70,14 +69,14 @@ def _look(signing: OtherSigning) -> Look:
 
 
 def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
-    seen = signing.signature
-    what = f"{provider_name(signing.address)} {signing.version} at {signing.source}"
-    yield from sentence(_look(signing), f"{what}: {signature_in_words(seen)}", width)
-    yield from labelled("scheme", str(seen.scheme), width)
-    signer = seen.signer
+    signature = signing.signature
+    release = f"{provider_name(signing.address)} {signing.version} at {signing.source}"
+    yield from sentence(_look(signing), f"{release}: {signature_in_words(signature)}", width)
+    yield from labelled("scheme", str(signature.scheme), width)
+    signer = signature.signer
     if signer.fingerprint:
-        claimed = "says it is of" if seen.state is EvidenceState.NO_KNOWN_KEY else "key"
-        yield from labelled(claimed, plain(signer.fingerprint, "bold"), width)
+        key_label = "says it is of" if signature.state is EvidenceState.NO_KNOWN_KEY else "key"
+        yield from labelled(key_label, plain(signer.fingerprint, "bold"), width)
     for label, value in (
         ("identity", signer.subject),
         ("issuer", signer.issuer),
@@ -86,11 +85,13 @@ def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
     ):
         if value:
             yield from labelled(label, value, width)
-    yield from labelled("document", f"{seen.document.kind} {seen.document.digest}", width)
-    yield from labelled("found at", seen.found_at, width)
-    yield from labelled("time", f"{seen.signed_at:%Y-%m-%d %H:%M} UTC" if seen.signed_at else "none is proven", width)
-    yield from labelled("log", seen.log.label, width)
-    for name, value in seen.claims:
+    yield from labelled("document", f"{signature.document.kind} {signature.document.digest}", width)
+    yield from labelled("found at", signature.found_at, width)
+    yield from labelled(
+        "time", f"{signature.signed_at:%Y-%m-%d %H:%M} UTC" if signature.signed_at else "none is proven", width
+    )
+    yield from labelled("log", signature.log.label, width)
+    for name, value in signature.claims:
         yield from labelled("signer states", f"{name}: {value}", width)
     yield from heading("Trust", width)
     yield from _trust(signing, width)
@@ -101,9 +102,9 @@ def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
 
 
 def _trust(signing: OtherSigning, width: int) -> Iterator[Content]:
-    seen = signing.signature
-    if seen.counts:
-        yield from sentence(_COUNTS, f"{seen.rule} names the signer for {provider_name(signing.address)}", width)
+    signature = signing.signature
+    if signature.counts:
+        yield from sentence(_COUNTS, f"{signature.rule} names the signer for {provider_name(signing.address)}", width)
         return
-    advice = _ASK if is_loud(signing) else _NAME
-    yield from hanging(Content("→ "), plain(advice, QUIET), width)
+    hint = _ASK if is_loud(signing) else _NAME
+    yield from hanging(Content("→ "), plain(hint, QUIET), width)

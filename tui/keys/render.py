@@ -1,4 +1,4 @@
-"""What is known of the signing keys: a line for the list, everything for the pane beside it. Pure."""
+"""Render the key list and detail pane of the signing keys screen."""
 
 from __future__ import annotations
 
@@ -34,58 +34,56 @@ _SIGNATURES: Final = {
     SignatureState.EXPIRED_SIGNATURE: Look("!", Hue.OPEN),
 }
 _ON_ONE_LINE: Final = 64
-"""Cells from which on a key takes one line of the list instead of two."""
 _NAME: Final = 34
 _SHORT_ID: Final = 8
-"""Digits of the key IDs that keys were once told apart by, and can be made to have in common."""
+"""Hex digits in a legacy short key ID. Collisions are easy to generate."""
 
 
 class Keyless(Struct, frozen=True, kw_only=True):
-    """A release without a key, and why."""
+    """A release with no known signing key."""
 
     name: str
     """The provider and its version."""
     why: str
     outcome: Outcome = Outcome.ANSWERED
-    """What came of asking for it; only an answer says that there is no key."""
+    """The outcome of the query. Only a successful response shows that there is no key."""
     hint: str = ""
-    """What may help to get an answer."""
+    """How to fix a failed query."""
 
 
 def key_row(use: KeyUse, policy: Policy, width: int) -> Content:
-    """One key: who it claims to be, its ID, whether it is good and whom it signed for. Two lines where it is narrow."""
+    """Render a key's user ID, key ID, state and number of signatures."""
     key = use.key
     distrusted = is_distrusted(policy, use)
-    look = _ALARM if distrusted else KEYS[key.state]
+    indicator = _ALARM if distrusted else KEYS[key.state]
     states = ["not trusted"] if distrusted else ["trusted"] if is_trusted(policy, use) else []
     states += [] if key.state is KeyState.VALID else [key.state.label]
-    made = sum(signing.made_here and signing.state is not SignatureState.BAD for signing in use.signings)
-    told = ", ".join([*states, f"signed {made}" if made else "signed nothing"])
-    return list_row(look, _owner(key), key.key_id, told, width)
+    signature_count = sum(signing.made_here and signing.state is not SignatureState.BAD for signing in use.signings)
+    text = ", ".join([*states, f"signed {signature_count}" if signature_count else "signed nothing"])
+    return list_row(indicator, _owner(key), key.key_id, text, width)
 
 
 def unknown_issuer_row(unknown_issuer: UnknownIssuer, width: int) -> Content:
-    """A signature by a key that nobody offered."""
     return list_row(_ALARM, "unknown issuer", unknown_issuer.issuers[0][-16:], unknown_issuer.address.short, width)
 
 
 def keyless_row(keyless: Keyless, width: int) -> Content:
-    """A release that no key was offered for, or of which nobody knows."""
+    """Render a release that has no published key, or whose key could not be fetched."""
     if keyless.outcome is Outcome.ANSWERED:
         return list_row(_NOBODY, "no key", "", keyless.name, width)
     return list_row(OUTCOMES[keyless.outcome], "no key known", "", keyless.name, width)
 
 
 def list_row(look: Look, name: str, id_: str, told: str, width: int) -> Content:
-    """One line of the list of keys, or two where it is narrow."""
-    glyph, room = Content.styled(f"{look.glyph} ", look.style), max(1, width - 2)
+    """Lay out a list entry on one line, or on two if the list is narrow."""
+    glyph, available = Content.styled(f"{look.glyph} ", look.style), max(1, width - 2)
     if width < _ON_ONE_LINE:
-        first = plain(shorten(id_, room))
-        second = spaced(first, plain(shorten(told, room - first.cell_length - 2 if id_ else room)))
-        return lines(glyph + Content.styled(shorten(name, room), "bold"), Content("  ") + second.stylize(QUIET))
-    left = min(_NAME, room - 16 - 4 - 22)
-    first = Content.styled(shorten(name, left), "bold").pad_right(left - min(left, cells(name)))
-    return glyph + spaced(first, plain(f"{id_:<16}"), plain(shorten(told, room - left - 20), QUIET))
+        first = plain(shorten(id_, available))
+        second = spaced(first, plain(shorten(told, available - first.cell_length - 2 if id_ else available)))
+        return lines(glyph + Content.styled(shorten(name, available), "bold"), Content("  ") + second.stylize(QUIET))
+    name_width = min(_NAME, available - 16 - 4 - 22)
+    first = Content.styled(shorten(name, name_width), "bold").pad_right(name_width - min(name_width, cells(name)))
+    return glyph + spaced(first, plain(f"{id_:<16}"), plain(shorten(told, available - name_width - 20), QUIET))
 
 
 def _owner(key: KeySeen) -> str:
@@ -93,16 +91,16 @@ def _owner(key: KeySeen) -> str:
 
 
 def key_detail(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: int) -> Content:
-    """Everything about one key: the key itself, who trusts it, each document it was offered for, what it signed.
+    """Render a key's properties, trust, signatures and signed hashes.
 
-    `others` are looked through for keys that claim to be the same.
+    `others` is searched for look-alike keys.
     """
     return lines(*_key_detail(use, others, policy, width))
 
 
 def _key_detail(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: int) -> Iterator[Content]:
     key = use.key
-    look = KEYS[key.state]
+    indicator = KEYS[key.state]
     yield from labelled("fingerprint", plain(fingerprint_groups(key.fingerprint), "bold"), width)
     yield from labelled("key ID", key.key_id, width)
     for number, user_id in enumerate(key.user_ids or ("none",)):
@@ -110,7 +108,7 @@ def _key_detail(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: in
     yield from labelled("algorithm", key.algorithm, width)
     yield from labelled("created", _day(key.created), width)
     yield from labelled("expires", _day(key.expires) if key.expires else "never", width)
-    yield from labelled("valid now", plain(f"{look.glyph} {_now(use)}", look.style), width)
+    yield from labelled("valid now", plain(f"{indicator.glyph} {_now(use)}", indicator.style), width)
     for subkey in key.signing_subkeys:
         yield from labelled("signing subkey", fingerprint_groups(subkey), width)
     for note in key.notes:
@@ -129,8 +127,8 @@ def _key_detail(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: in
 
 
 def _look_alikes(key: KeySeen, others: Sequence[KeyUse]) -> Iterator[tuple[str, str]]:
-    """Other keys with the same name or the same short ID, and their fingerprints, which alone tell them apart."""
-    for other in (each.key for each in others if each.key.fingerprint != key.fingerprint):
+    """Yield a warning and the fingerprint of each other key with the same user ID or short key ID."""
+    for other in (use.key for use in others if use.key.fingerprint != key.fingerprint):
         if set(key.user_ids) & set(other.user_ids):
             yield "another key claims the same name:", other.fingerprint
         elif other.fingerprint[-_SHORT_ID:] == key.fingerprint[-_SHORT_ID:]:
@@ -138,35 +136,35 @@ def _look_alikes(key: KeySeen, others: Sequence[KeyUse]) -> Iterator[tuple[str, 
 
 
 def _now(use: KeyUse) -> str:
-    """Whether the key is in force today, and why not where a signature tells."""
+    """Describe whether the key is valid today, with the reason if a signature provides one."""
     if use.key.state is KeyState.VALID:
         return "yes"
     states = {KeyState.REVOKED: SignatureState.REVOKED, KeyState.EXPIRED: SignatureState.EXPIRED_KEY}
-    why = next(
+    reason = next(
         (signing.detail for signing in use.signings if signing.state is states[use.key.state] and signing.detail), ""
     )
-    return f"no, {use.key.state.label}{f': {why}' if why else ''}"
+    return f"no, {use.key.state.label}{f': {reason}' if reason else ''}"
 
 
 def _trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
-    told: dict[str, Look] = {}
+    messages: dict[str, Look] = {}
     for signing in use.signings:
         trust = key_trust(policy, signing.address, use.key.fingerprint)
         name = provider_name(signing.address)
         if trust:
-            told[f"trusted for {name} by {trust}"] = _TRUSTED
+            messages[f"trusted for {name} by {trust}"] = _TRUSTED
         elif trust is False:
             rules = ", ".join(dict.fromkeys(str(key.rule) for key in policy.keys_for(signing.address)))
             if signing.made_here:
-                told[f"signs for {name}, for which {rules} names another key"] = _ALARM
+                messages[f"signs for {name}, for which {rules} names another key"] = _ALARM
             else:
-                told.setdefault(f"not trusted for {name}: {rules} names another key", _ASIDE)
-    for text, look in told.items():
-        yield from sentence(look, text, width)
-    if _ALARM in told.values():
-        advice = "ask the maintainers whether they changed their key, by another way than the registry"
-        yield from hanging(Content("→ "), plain(advice), width)
-    if not told:
+                messages.setdefault(f"not trusted for {name}: {rules} names another key", _ASIDE)
+    for text, indicator in messages.items():
+        yield from sentence(indicator, text, width)
+    if _ALARM in messages.values():
+        hint = "ask the maintainers whether they changed their key, by another way than the registry"
+        yield from hanging(Content("→ "), plain(hint), width)
+    if not messages:
         yield from hanging(
             Content(""),
             plain("no policy names keys for these providers, so any key counts that its registry offers", QUIET),
@@ -175,33 +173,33 @@ def _trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
 
 
 def _signing(signing: SignedByKey, use: KeyUse, width: int) -> Iterator[Content]:
-    what = f"{provider_name(signing.address)} {signing.version}"
+    release = f"{provider_name(signing.address)} {signing.version}"
     document = f"{signing.document} of {signing.source}"
     if not signing.made_here:
-        why = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state.label}"
-        yield from sentence(_ASIDE, f"{what}: offered, and did not sign {document}{why}", width)
+        reason = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state.label}"
+        yield from sentence(_ASIDE, f"{release}: offered, and did not sign {document}{reason}", width)
         return
-    look = _SIGNATURES.get(signing.state, _ALARM)
+    indicator = _SIGNATURES.get(signing.state, _ALARM)
     state = "good signature" if signing.state is SignatureState.GOOD else signing.state.label
-    why = f", {signing.detail}" if signing.detail else ""
-    yield from sentence(look, f"{what}: {state}{why}, on {document}", width)
+    reason = f", {signing.detail}" if signing.detail else ""
+    yield from sentence(indicator, f"{release}: {state}{reason}, on {document}", width)
     if signing.state is SignatureState.BAD:
         yield from hanging(Content("  "), plain("the signature names this key, which did not sign the document"), width)
         return
-    then = "valid when it signed" if signing.valid_when_signed else "not valid when it signed"
-    facts = spaced(
-        plain(f"signed on {_day(signing.signed_at)}, {then}"),
+    validity = "valid when it signed" if signing.valid_when_signed else "not valid when it signed"
+    details = spaced(
+        plain(f"signed on {_day(signing.signed_at)}, {validity}"),
         plain(f"covers {counted(len(signing.hashes), 'hash', 'hashes')}"),
         gap=2,
     )
-    yield from hanging(Content("  "), facts, width)
+    yield from hanging(Content("  "), details, width)
     if signing.signing_fingerprint != use.key.fingerprint:
         subkey = f"made by the subkey {fingerprint_groups(signing.signing_fingerprint)}"
         yield from hanging(Content("  "), plain(subkey, QUIET), width)
 
 
 def _hashes(use: KeyUse, width: int) -> Iterator[Content]:
-    """What the key stands behind, whole, by release."""
+    """Render the full hashes that the key signed, grouped by release."""
     for signing in use.signings:
         if signing.hashes:
             yield from heading(f"Hashes of {provider_name(signing.address)} {signing.version}", width)
@@ -210,30 +208,29 @@ def _hashes(use: KeyUse, width: int) -> Iterator[Content]:
 
 
 def unknown_issuer_detail(unknown_issuer: UnknownIssuer, width: int) -> Content:
-    """The signature's own word for its maker beside the keys that were offered."""
+    """Render a signature's claimed issuer next to the keys that the registry publishes."""
     return lines(*_unknown_issuer_detail(unknown_issuer, width))
 
 
 def _unknown_issuer_detail(seen: UnknownIssuer, width: int) -> Iterator[Content]:
-    what = f"{seen.document} of {provider_name(seen.address)} {seen.version} at {seen.source}"
-    yield from sentence(_ALARM, f"{what} is signed by a key that the registry does not offer", width)
+    document = f"{seen.document} of {provider_name(seen.address)} {seen.version} at {seen.source}"
+    yield from sentence(_ALARM, f"{document} is signed by a key that the registry does not offer", width)
     for issuer in seen.issuers:
         yield from labelled("signature says", fingerprint_groups(issuer), width)
     for offered in seen.offered or ("none",):
         yield from labelled("registry offers", fingerprint_groups(offered) if seen.offered else offered, width)
-    advice = "the signature may be right: its key is missing, so that it proves nothing; ask the provider's maintainers"
-    yield from hanging(Content("→ "), plain(advice, QUIET), width)
+    hint = "the signature may be right: its key is missing, so that it proves nothing; ask the provider's maintainers"
+    yield from hanging(Content("→ "), plain(hint, QUIET), width)
 
 
 def keyless_detail(keyless: Keyless, width: int) -> Content:
-    """Why a release has no key."""
     if keyless.outcome is not Outcome.ANSWERED:
-        advice = join_hints(("whether anybody signed it is not known", keyless.hint))
+        hint = join_hints(("whether anybody signed it is not known", keyless.hint))
         rows = [*sentence(OUTCOMES[keyless.outcome], f"No key known for {keyless.name}: {keyless.why}", width)]
-        return lines(*rows, *hanging(Content("→ "), plain(on_screen(advice), QUIET), width))
-    advice = "nobody's signature stands behind its hashes; ask the provider's maintainers to publish their key"
+        return lines(*rows, *hanging(Content("→ "), plain(on_screen(hint), QUIET), width))
+    hint = "nobody's signature stands behind its hashes; ask the provider's maintainers to publish their key"
     rows = [*sentence(_NOBODY, f"No key for {keyless.name}: {keyless.why}", width)]
-    return lines(*rows, *hanging(Content("→ "), plain(advice, QUIET), width))
+    return lines(*rows, *hanging(Content("→ "), plain(hint, QUIET), width))
 
 
 def _day(time: datetime | None) -> str:

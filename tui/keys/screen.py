@@ -1,4 +1,4 @@
-"""The signing keys of all providers: who they claim to be, what they signed, whether they were and are good."""
+"""The screen for inspecting, trusting and exporting signing keys."""
 
 from __future__ import annotations
 
@@ -46,12 +46,12 @@ from lockwarden.tui.widgets.prose_view import Prose, ProseView
 
 _Item = KeyUse | UnknownIssuer | OtherSigning | Keyless
 _BESIDE: Final = 120
-"""Cells from which on a whole fingerprint fits on a line beside the list."""
+"""The minimum width at which a full fingerprint fits next to the list."""
 _OF_A_KEY: Final = frozenset({"trust", "copy", "export"})
 
 
 class SigningKeysScreen(SpeakingScreen):
-    """Follows the audit below it: keys that arrive meanwhile are listed, and the cursor stays on its key."""
+    """Lists keys as the audit finds them, keeping the cursor on the selected key."""
 
     CSS_PATH = "signing_keys.tcss"
     AUTO_FOCUS = "#key-list"
@@ -62,7 +62,7 @@ class SigningKeysScreen(SpeakingScreen):
     ]
 
     def __init__(self, selected: ProviderAddress | None = None) -> None:
-        """The cursor begins on the key of the `selected` provider, as soon as one is known."""
+        """Start with the cursor on the `selected` provider's key, once that key is known."""
         super().__init__()
         self._selected = selected
         self._items: dict[str, _Item] = {}
@@ -74,7 +74,6 @@ class SigningKeysScreen(SpeakingScreen):
         return NO_POLICY if review is None else review.standards.policy
 
     def compose(self) -> ComposeResult:
-        """The keys, and everything about the selected one."""
         with Horizontal(id="key-panes"):
             yield VimList(id="key-list", markup=False)
             with VerticalScroll(id="key-detail"):
@@ -83,11 +82,9 @@ class SigningKeysScreen(SpeakingScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        """Follow the session."""
         self.watch(self.app, "session", self._draw)
 
     def on_resize(self) -> None:
-        """Lay the list out anew for another width."""
         self.set_class(self.size.width >= _BESIDE, "-beside")
         self.call_after_refresh(self._draw)
 
@@ -95,21 +92,21 @@ class SigningKeysScreen(SpeakingScreen):
         session = self.lockwarden.session
         keys = self.query_one("#key-list", VimList)
         width = max(10, keys.scrollable_content_region.width - 1)
-        drawn = (session.review, session.progress.running, width)
-        if self._drawn is not None and self._drawn[0] is session.review and self._drawn[1:] == drawn[1:]:
-            return  # by its identity: to compare two reviews takes longer than to draw
-        self._drawn, chosen = drawn, self._selected_id
+        inputs = (session.review, session.progress.running, width)
+        if self._drawn is not None and self._drawn[0] is session.review and self._drawn[1:] == inputs[1:]:
+            return  # Compare reviews by identity: an equality check is slower than redrawing.
+        self._drawn, selected_id = inputs, self._selected_id
         self._items = _items(session.review)
-        count = sum(isinstance(each, KeyUse) for each in self._items.values())
-        others = sum(isinstance(each, OtherSigning) for each in self._items.values())
-        beside = f", {counted(others, 'other signature')}" if others else ""
-        keys.border_title = Content(f"{counted(count, 'key')}{beside}")
+        count = sum(isinstance(item, KeyUse) for item in self._items.values())
+        others = sum(isinstance(item, OtherSigning) for item in self._items.values())
+        suffix = f", {counted(others, 'other signature')}" if others else ""
+        keys.border_title = Content(f"{counted(count, 'key')}{suffix}")
         keys.set_options(Option(self._row(item, width), id=name) for name, item in self._items.items())
         if self._items:
-            begin = _line_for(self._selected, session.review, self._items)
-            if begin:
-                chosen, self._selected = begin, None
-            keys.highlighted = list(self._items).index(chosen) if chosen in self._items else 0
+            initial_id = _line_for(self._selected, session.review, self._items)
+            if initial_id:
+                selected_id, self._selected = initial_id, None
+            keys.highlighted = list(self._items).index(selected_id) if selected_id in self._items else 0
         self._show()
 
     def _row(self, item: _Item, width: int) -> Content:
@@ -140,9 +137,8 @@ class SigningKeysScreen(SpeakingScreen):
         self.refresh_bindings()
 
     def _title_and_prose(self, item: _Item | None) -> tuple[str, Prose]:
-        """What the selected line is called and all there is to say of it."""
         policy = self._policy
-        others = [each for each in self._items.values() if isinstance(each, KeyUse)]
+        others = [other for other in self._items.values() if isinstance(other, KeyUse)]
         match item:
             case None:
                 empty = _nothing(self.lockwarden.session)
@@ -162,14 +158,13 @@ class SigningKeysScreen(SpeakingScreen):
         self.query_one("#key-detail", VerticalScroll).scroll_home(animate=False)
 
     def notice_a_person(self) -> None:
-        """From the first key on, the cursor is where a person puts it."""
+        """Stop moving the cursor automatically after the first user input."""
         self._selected = None
         super().notice_a_person()
 
     def why_not(self, action: str) -> str:
-        """Why a key does nothing now: a line that is no signing key cannot be trusted, copied or exported."""
-        lacking = action in _OF_A_KEY and self._key is None
-        return "no key is selected, so there is none to trust, copy or export" if lacking else ""
+        needs_key = action in _OF_A_KEY and self._key is None
+        return "no key is selected, so there is none to trust, copy or export" if needs_key else ""
 
     def action_copy(self) -> None:
         """Copy the fingerprint."""
@@ -178,21 +173,20 @@ class SigningKeysScreen(SpeakingScreen):
             self.say(f"copied {self._key.key.fingerprint}")
 
     def action_trust(self) -> None:
-        """Choose for which providers, look at what is written, and write it."""
+        """Pin the selected key in the policy."""
         if self._key is not None:
             self.lockwarden.standards.trust_key(self._key)
 
     def action_help(self) -> None:
-        """Show all keys."""
         self.app.push_screen(HelpScreen(self))
 
     def action_export(self) -> None:
-        """Save the armour, after a look at where."""
+        """Export the ASCII-armored key after confirming the path."""
         use = self._key
         if use is None:
             return
         path = self.lockwarden.files.current.parent / f"{use.key.fingerprint}.asc"
-        question = Confirmation(
+        dialog = Confirmation(
             title="Save the key's armour",
             rows=(
                 (f"The key is written to {path}, as its registry offered it.", "a file that is there is not replaced"),
@@ -202,19 +196,18 @@ class SigningKeysScreen(SpeakingScreen):
             risky="Save",
         )
 
-        def answered(agreed: bool | None) -> None:
-            if agreed:
+        def on_dismiss(confirmed: bool | None) -> None:
+            if confirmed:
                 self.lockwarden.standards.save_armor(use.key, path)
 
-        self.app.push_screen(ConfirmScreen(question), answered)
+        self.app.push_screen(ConfirmScreen(dialog), on_dismiss)
 
     def action_close(self) -> None:
-        """Go back."""
         self.dismiss(None)
 
 
 def _items(review: Review | None) -> dict[str, _Item]:
-    """Every line of the list by a name of its own: what is alarming first, then the keys by their owners."""
+    """Return the list items by ID: alarming items first, then keys sorted by owner."""
     if review is None:
         return {}
     audits = [provider.audit for provider in review.providers if provider.audit is not None]
@@ -231,26 +224,26 @@ def _items(review: Review | None) -> dict[str, _Item]:
     keyless = [
         Keyless(
             name=f"{provider_name(audit.address)} {audit.version}",
-            why=why_no_key(answer),
-            outcome=answer.outcome,
-            hint=answer.hint,
+            why=why_no_key(result),
+            outcome=result.outcome,
+            hint=result.hint,
         )
         for audit in audits
-        for answer in audit.source_answers
-        if answer.source.is_origin and not answer.keys
+        for result in audit.source_answers
+        if result.source.is_origin and not result.keys
     ]
-    found: dict[str, _Item] = {f"stranger-{place}": issuer for place, issuer in enumerate(unknown_issuers(audits))}
-    found |= {f"key-{use.key.fingerprint}": use for use in uses}
+    items: dict[str, _Item] = {f"stranger-{index}": issuer for index, issuer in enumerate(unknown_issuers(audits))}
+    items |= {f"key-{use.key.fingerprint}": use for use in uses}
     others = sorted(
         signings_in_run([review]),
-        key=lambda each: (not is_loud(each), not each.signature.counts, each.address.sort_key),
+        key=lambda item: (not is_loud(item), not item.signature.counts, item.address.sort_key),
     )
-    found |= {f"other-{place}": each for place, each in enumerate(others)}
-    return found | {f"keyless-{place}": each for place, each in enumerate(keyless)}
+    items |= {f"other-{index}": item for index, item in enumerate(others)}
+    return items | {f"keyless-{index}": item for index, item in enumerate(keyless)}
 
 
 def _line_for(address: ProviderAddress | None, review: Review | None, items: Mapping[str, _Item]) -> str:
-    """The line of the key that signed for a provider, else of one that was offered, else of why there is none."""
+    """Return the ID of the best item for a provider: its signing key, a published key, or its keyless entry."""
     if address is None or review is None:
         return ""
     names = [
@@ -259,11 +252,11 @@ def _line_for(address: ProviderAddress | None, review: Review | None, items: Map
         if provider.address == address
     ]
     ranks: dict[str, int] = {}
-    for line, item in items.items():
+    for item_id, item in items.items():
         match item:
             case KeyUse():
-                own = [signing.made_here for signing in item.signings if signing.address == address]
-                rank = (1 if any(own) else 3) if own else 0
+                signed = [signing.made_here for signing in item.signings if signing.address == address]
+                rank = (1 if any(signed) else 3) if signed else 0
             case UnknownIssuer():
                 rank = 2 if item.address == address else 0
             case OtherSigning():
@@ -271,12 +264,11 @@ def _line_for(address: ProviderAddress | None, review: Review | None, items: Map
             case Keyless():
                 rank = 4 if item.name in names else 0
         if rank:
-            ranks[line] = rank
+            ranks[item_id] = rank
     return min(ranks, key=ranks.__getitem__, default="")
 
 
 def _nothing(session: Session) -> Content:
-    """Why no key is listed, and what changes that."""
     if session.review is None or session.progress.running:
         return Content("No key was seen yet; the audit is still running.")
     return lines(

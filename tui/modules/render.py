@@ -1,4 +1,4 @@
-"""What is known of the module calls: two lines for the list, everything for the pane beside it. Pure."""
+"""Render the module list, detail pane and package diffs."""
 
 from __future__ import annotations
 
@@ -31,11 +31,11 @@ from lockwarden.tui.render.styles import TONES, WAITING, Hue, Look, glyph
 from lockwarden.tui.render.text import lines, plain, shorten, shorten_start, spaced
 from lockwarden.tui.state.modules import ModulesState
 
-_SIGNS = {each.value: each for each in (Sign.SAME, Sign.ADDED, Sign.REMOVED)}
+_SIGNS = {sign.value: sign for sign in (Sign.SAME, Sign.ADDED, Sign.REMOVED)}
 
 
 def package_difference(diff: PackageDiff) -> tuple[DiffLine, ...]:
-    """Every file that differs, with its lines, or why they are not shown and its digests."""
+    """Return the diff lines of every changed file, or its digests if its content cannot be shown."""
     return tuple(line for file in diff.files for line in _of_file(file))
 
 
@@ -45,8 +45,8 @@ def _of_file(file: FileDiff) -> Iterator[DiffLine]:
         for package_file in (file.before, file.after)
         if package_file is not None and package_file.size is not None
     ]
-    told = f", {' → '.join(sizes)} bytes" if sizes else ""
-    yield DiffLine(Sign.FILE, f"{file.change.label}: {file.path}{told}")
+    size_note = f", {' → '.join(sizes)} bytes" if sizes else ""
+    yield DiffLine(Sign.FILE, f"{file.change.label}: {file.path}{size_note}")
     for line in file.lines:
         if line.startswith("@"):
             yield DiffLine(Sign.PLACE, line)
@@ -61,11 +61,10 @@ def _of_file(file: FileDiff) -> Iterator[DiffLine]:
 
 
 def package_notes(diff: PackageDiff) -> tuple[str, ...]:
-    """What is compared with what, and how much differs."""
     total = len(diff.files) + diff.left_out
-    more = f"; {diff.left_out} of them are not shown" if diff.left_out else ""
+    suffix = f"; {diff.left_out} of them are not shown" if diff.left_out else ""
     return (
-        f"{counted(total, 'file')} {'differs' if total == 1 else 'differ'}, {diff.alike} alike{more}",
+        f"{counted(total, 'file')} {'differs' if total == 1 else 'differ'}, {diff.alike} alike{suffix}",
         f"accepted: {diff.before}",
         f"today: {diff.after}",
     )
@@ -81,7 +80,7 @@ _HUES: Final = {
     Pinning.UNKNOWN: Hue.OPEN,
     Pinning.REFUSED: Hue.BAD,
 }
-CLASSES: Final = MappingProxyType({each: Look(GLYPHS[each], hue) for each, hue in _HUES.items()})
+CLASSES: Final = MappingProxyType({pinning: Look(GLYPHS[pinning], color) for pinning, color in _HUES.items()})
 _SEVERITIES: Final = {
     Severity.ERROR: TONES[Tone.AGAINST],
     Severity.WARNING: TONES[Tone.OPEN],
@@ -90,44 +89,45 @@ _SEVERITIES: Final = {
 _GOOD: Final = TONES[Tone.FOR]
 _ASIDE: Final = TONES[Tone.NOTE]
 _LEFT: Final = 8
-"""Cells that a path or a name keeps at least."""
 
 
 def entry_rows(entry: ReadingProblem | ListedCall, width: int) -> Content:
-    """An entry of the list: what it is, and below where it stands and how it is with it."""
+    """Render a module call or read error on two lines."""
     if isinstance(entry, ReadingProblem):
-        place = f"{entry.path}:{entry.line}" if entry.line else entry.path
-        told = Content.styled(shorten(on_screen(entry.message), max(_LEFT, width - 2)), QUIET)
-        where = plain(shorten_start(place, max(_LEFT, width - 2)))
-        return Content.assemble(glyph(TONES[Tone.AGAINST]), " ", where, "\n  ", told)
-    found = entry.classified
-    look = CLASSES[found.pinning]
-    kind = f", {found.kind}" if found.kind and found.kind != found.pinning else ""
-    said = Content.styled(f"{found.pinning.label}{kind}", look.style)
-    name = plain(shorten_start(call_name(entry), max(_LEFT, width - said.cell_length - 4)), "bold")
-    state, word = state_of(entry)
-    status = Content.assemble(glyph(state), " ", (word, state.style)) if word else Content("")
-    place = f"{entry.call.path}:{entry.call.line}"
-    where = Content.styled(shorten_start(place, max(_LEFT, width - status.cell_length - 4)), QUIET)
-    return spaced(glyph(look) + Content(" ") + name, said) + Content("\n  ") + spaced(where, status)
+        location = f"{entry.path}:{entry.line}" if entry.line else entry.path
+        message = Content.styled(shorten(on_screen(entry.message), max(_LEFT, width - 2)), QUIET)
+        short_location = plain(shorten_start(location, max(_LEFT, width - 2)))
+        return Content.assemble(glyph(TONES[Tone.AGAINST]), " ", short_location, "\n  ", message)
+    classification = entry.classified
+    indicator = CLASSES[classification.pinning]
+    kind = f", {classification.kind}" if classification.kind and classification.kind != classification.pinning else ""
+    pinning_label = Content.styled(f"{classification.pinning.label}{kind}", indicator.style)
+    name = plain(shorten_start(call_name(entry), max(_LEFT, width - pinning_label.cell_length - 4)), "bold")
+    state, label = state_of(entry)
+    status = Content.assemble(glyph(state), " ", (label, state.style)) if label else Content("")
+    location = f"{entry.call.path}:{entry.call.line}"
+    short_location = Content.styled(shorten_start(location, max(_LEFT, width - status.cell_length - 4)), QUIET)
+    return (
+        spaced(glyph(indicator) + Content(" ") + name, pinning_label) + Content("\n  ") + spaced(short_location, status)
+    )
 
 
 def state_of(listed: ListedCall) -> tuple[Look, str]:
-    """How it is with a call, in a word or two: the worst that speaks against it, or what was accepted."""
-    found = sorted(findings_of(listed), key=lambda each: list(Severity).index(each.severity))
-    if found:
-        return _SEVERITIES[found[0].severity], meaning_of(found[0].code).name
-    held, today = listed.held_against, listed.resolution
-    if held is not None and held.entry is not None:
-        same = isinstance(today, Resolved) and held.entry.revision == today.revision
+    """Return the indicator and label of a call's most severe finding, or of its acceptance state."""
+    findings = sorted(findings_of(listed), key=lambda finding: list(Severity).index(finding.severity))
+    if findings:
+        return _SEVERITIES[findings[0].severity], meaning_of(findings[0].code).name
+    comparison, resolution = listed.held_against, listed.resolution
+    if comparison is not None and comparison.entry is not None:
+        same = isinstance(resolution, Resolved) and comparison.entry.revision == resolution.revision
         return _GOOD, "means what was accepted" if same else "accepted"
-    if isinstance(today, Resolved):
+    if isinstance(resolution, Resolved):
         return _ASIDE, "asked"
     return _ASIDE, "" if listed.classified.pinning is Pinning.LOCAL else "not asked"
 
 
 def summary_line(state: ModulesState, width: int) -> Content:
-    """How many calls there are of each class, and how far the asking is."""
+    """Render the number of calls per pinning class, and the query progress."""
     listing = state.listing
     if listing is None:
         return Content("")
@@ -138,62 +138,67 @@ def summary_line(state: ModulesState, width: int) -> Content:
         parts.append(Content.assemble(glyph(WAITING), f" asked {done} of {total}"))
     if state.fetching:
         parts.append(Content.assemble(glyph(WAITING), " fetching packages"))
-    if bad := sum(any(one.severity is Severity.ERROR for one in findings_of(call)) for call in listing.calls):
-        parts.append(Content.styled(f"✗ {counted(bad, 'finding')}", TONES[Tone.AGAINST].style))
+    if failing_count := sum(
+        any(finding.severity is Severity.ERROR for finding in findings_of(call)) for call in listing.calls
+    ):
+        parts.append(Content.styled(f"✗ {counted(failing_count, 'finding')}", TONES[Tone.AGAINST].style))
     if listing.problems:
         parts.append(Content.styled(f"✗ {len(listing.problems)} not read", TONES[Tone.AGAINST].style))
     parts += [
-        Content.styled(f"{CLASSES[each].glyph} {counts[each]} {each.label}", CLASSES[each].style)
-        for each in Pinning
-        if counts[each]
+        Content.styled(f"{CLASSES[pinning].glyph} {counts[pinning]} {pinning.label}", CLASSES[pinning].style)
+        for pinning in Pinning
+        if counts[pinning]
     ]
     return lines(*hanging(Content(""), spaced(*parts), width))
 
 
 def problem_detail(problem: ReadingProblem, width: int, *, alone: bool) -> Iterator[Content]:
-    """What could not be read, and that all else was, unless it stands `alone`."""
+    """Render a read error. `alone` is true if it is the only entry in the list."""
     yield from labelled("File", f"{problem.path}:{problem.line}" if problem.line else problem.path, width)
     yield from sentence(TONES[Tone.AGAINST], problem.message, width)
     yield from hanging(Content("→ "), plain(with_keys(_AGAIN if alone else _OTHERS), QUIET), width)
 
 
 def call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:
-    """Everything that is known of a call."""
-    call, found = listed.call, listed.classified
-    look = CLASSES[found.pinning]
+    call, classification = listed.call, listed.classified
+    indicator = CLASSES[classification.pinning]
     yield from labelled("Call", plain(f"{call_name(listed)}  {call.path}:{call.line}"), width)
     if call.source:
         yield from labelled("Source", redacted_source(call.source), width)
     if call.version:
         yield from labelled("Version", call.version, width)
-    kind = f", {found.kind}" if found.kind and found.kind != found.pinning else ""
-    yield from labelled("Class", Content.styled(f"{look.glyph} {found.pinning.label}{kind}", look.style), width)
-    yield from labelled("", plain(on_screen(found.reason), QUIET), width)
+    kind = f", {classification.kind}" if classification.kind and classification.kind != classification.pinning else ""
+    yield from labelled(
+        "Class", Content.styled(f"{indicator.glyph} {classification.pinning.label}{kind}", indicator.style), width
+    )
+    yield from labelled("", plain(on_screen(classification.reason), QUIET), width)
     if listed.installed is not None:
         yield from labelled("Installed", _installed(listed, listed.installed), width)
-    if found.pinning not in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}:
+    if classification.pinning not in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}:
         yield from _accepted(listed, state, width)
         yield from _today(listed, state, width)
     for finding in findings_of(listed):
         yield from sentence(_SEVERITIES[finding.severity], finding.message, width)
         yield from advice(finding.hint, width)
     yield from heading("What can be done", width)
-    for key, does, why in (
+    for key, action, reason in (
         ("⟨accept module⟩", "accept it", why_not_accepted(listed)),
         ("⟨pin module⟩", "pin it", why_not_pinned(listed)),
     ):
-        told = plain(
-            f"{does} as it is today, after a look at the difference" if not why else f"cannot {does}: {on_screen(why)}"
+        text = plain(
+            f"{action} as it is today, after a look at the difference"
+            if not reason
+            else f"cannot {action}: {on_screen(reason)}"
         )
         yield from hanging(
-            Content.styled(f"{with_keys(key)}  ", "bold $text-accent" if not why else QUIET), told, width
+            Content.styled(f"{with_keys(key)}  ", "bold $text-accent" if not reason else QUIET), text, width
         )
 
 
 def _installed(listed: ListedCall, state: InstalledState) -> str:
     version = f" {listed.version}" if listed.version else ""
-    where = f" in {listed.folder}" if listed.folder and state is not InstalledState.NOT_INSTALLED else ""
-    return f"{state.label}{version}{where}"
+    location = f" in {listed.folder}" if listed.folder and state is not InstalledState.NOT_INSTALLED else ""
+    return f"{state.label}{version}{location}"
 
 
 def _accepted(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:
@@ -205,9 +210,9 @@ def _accepted(listed: ListedCall, state: ModulesState, width: int) -> Iterator[C
         for line in _of_entry(entry, base):
             yield from labelled("", plain(line, QUIET), width)
     else:
-        none = lock is None or lock.lock is None
-        told = f"there is no module lock{base} yet" if none else f"the module lock{base} has no entry for it"
-        yield from labelled("Accepted", told, width)
+        lock_missing = lock is None or lock.lock is None
+        text = f"there is no module lock{base} yet" if lock_missing else f"the module lock{base} has no entry for it"
+        yield from labelled("Accepted", text, width)
 
 
 def _of_entry(entry: LockedModule, base: str) -> Iterator[str]:
@@ -218,20 +223,19 @@ def _of_entry(entry: LockedModule, base: str) -> Iterator[str]:
 
 def _today(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:
     match listed.resolution:
-        case Resolved() as today:
-            yield from labelled("Today", today.revision, width)
-            if today.package:
-                yield from labelled("", plain(f"package {today.package}", QUIET), width)
-            yield from labelled("", plain(on_screen(today.how), QUIET), width)
-            if today.pinned:
-                yield from labelled("Pinned", redacted_source(today.pinned), width)
+        case Resolved() as resolution:
+            yield from labelled("Today", resolution.revision, width)
+            if resolution.package:
+                yield from labelled("", plain(f"package {resolution.package}", QUIET), width)
+            yield from labelled("", plain(on_screen(resolution.how), QUIET), width)
+            if resolution.pinned:
+                yield from labelled("Pinned", redacted_source(resolution.pinned), width)
         case Unresolved():
             yield from labelled("Today", "not known", width)
         case None:
-            asked = "being asked" if state.asking is not None else with_keys("not asked yet: ⟨ask modules⟩ asks")
-            yield from labelled("Today", asked, width)
+            status = "being asked" if state.asking is not None else with_keys("not asked yet: ⟨ask modules⟩ asks")
+            yield from labelled("Today", status, width)
 
 
 def list_title(listing: ModuleListing | None) -> str:
-    """What the list is called."""
     return "Modules" if listing is None else f"Modules of {listing.path}"

@@ -1,4 +1,4 @@
-"""The module calls beside a lock file: how far each pins what is installed, what was accepted, what it means today."""
+"""The screen for reviewing, accepting and pinning module calls."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ from lockwarden.tui.widgets.titles import retitle
 
 
 class ModuleList(LineList[int]):
-    """A list by place; which entry is selected is up to whoever hears of it."""
+    """Module calls and read errors, keyed by index."""
 
     class EntryChosen(Message):
-        """A person moved to an entry."""
+        """The user moved the cursor to an entry."""
 
         def __init__(self, place: int) -> None:
             super().__init__()
@@ -46,38 +46,33 @@ class ModuleList(LineList[int]):
         super().__init__(id="module-list")
         self._entries: tuple[ReadingProblem | ListedCall, ...] = ()
         self._drawn: dict[int, tuple[ReadingProblem | ListedCall, int, Content]] = {}
-        """What was drawn last of each entry, and what it was drawn from."""
+        """Each entry's last rendered row, with its inputs."""
 
     def show(self, state: ModulesState) -> None:
-        """Show another moment."""
         self._entries = state.entries
         retitle(self, plain(list_title(state.listing)), Content(""))
         self.show_entries(range(len(self._entries)), state.selected if self._entries else None)
 
     @property
     def entry_height(self) -> int:
-        """Always two lines."""
         return 2
 
     def content_of(self, key: int, width: int) -> Content:
-        """The lines of an entry."""
-        entry, before = self._entries[key], self._drawn.get(key)
-        if before is None or before[0] is not entry or before[1] != width:
+        entry, cached = self._entries[key], self._drawn.get(key)
+        if cached is None or cached[0] is not entry or cached[1] != width:
             rows = [content.truncate(width, ellipsis=True) for content in entry_rows(entry, width).split("\n")]
-            self._drawn[key] = before = (entry, width, Content("\n").join(rows))
-        return before[2]
+            self._drawn[key] = cached = (entry, width, Content("\n").join(rows))
+        return cached[2]
 
     def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - its text stands beside it
-        """Tell where a person moved."""
         self.post_message(self.EntryChosen(key))
 
 
 _BESIDE: Final = 110
-"""Cells from which on the text of a call fits beside the list."""
 
 
 class ModulesScreen(SpeakingScreen):
-    """Shows the app's module calls; the cursor stays on its call while answers arrive."""
+    """Shows module calls, keeping the cursor on the selected call as results arrive."""
 
     CSS_PATH = "modules.tcss"
     AUTO_FOCUS = "#module-list"
@@ -93,11 +88,9 @@ class ModulesScreen(SpeakingScreen):
 
     @property
     def state(self) -> ModulesState:
-        """What the app knows of them."""
         return self.lockwarden.modules
 
     def compose(self) -> ComposeResult:
-        """How many there are, the calls, and everything about the selected one."""
         yield ProseView(id="module-summary")
         yield PulseLine(self.lockwarden.module_work.moment)
         yield PlaceholderView(id="module-placeholder")
@@ -109,12 +102,11 @@ class ModulesScreen(SpeakingScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        """Follow the app."""
         self.query_one("#module-summary", ProseView).show(lambda width: summary_line(self.state, width))
         self.watch(self.app, "modules", self._draw)
 
     def on_resize(self) -> None:
-        """Put the text beside the list, or below it."""
+        """Place the detail pane beside or below the list."""
         self.set_class(self.size.width >= _BESIDE, "-beside")
 
     def _draw(self, before: ModulesState | None, now: ModulesState) -> None:
@@ -139,7 +131,6 @@ class ModulesScreen(SpeakingScreen):
         self.refresh_bindings()
 
     def why_not(self, action: str) -> str:
-        """Why a key does nothing now."""
         state = self.state
         if state.placeholder is not None and action in {"diff", "accept", "accept_all", "pin", "pin_all"}:
             return "no module call is on the screen"
@@ -154,8 +145,8 @@ class ModulesScreen(SpeakingScreen):
             case "accept":
                 return "no call is selected" if state.call is None else why_not_accepted(state.call)
             case "accept_all":
-                none = "nothing can be accepted together; what moved or changed is accepted call by call"
-                return "" if self._doable.acceptable else none
+                reason = "nothing can be accepted together; what moved or changed is accepted call by call"
+                return "" if self._doable.acceptable else reason
             case "pin":
                 return "no call is selected" if state.call is None else why_not_pinned(state.call)
             case "pin_all":
@@ -175,87 +166,80 @@ class ModulesScreen(SpeakingScreen):
         self.lockwarden.modules = with_selected(self.state, event.place)
 
     def _catch_up(self) -> None:
-        """Select the entry at the cursor.
-
-        The cursor moves at once, and its message comes later; the next key may come before that.
-        """
-        place = self.query_one(ModuleList).on_the_way
-        if place is not None:
-            self.lockwarden.modules = with_selected(self.state, place)
+        """Select the entry at the cursor, since the next key can arrive before the cursor's message."""
+        index = self.query_one(ModuleList).on_the_way
+        if index is not None:
+            self.lockwarden.modules = with_selected(self.state, index)
 
     def action_ask(self) -> None:
-        """Ask what the sources mean today; where they could not be read, read them again."""
+        """Query the module sources, or reload the calls if they could not be read."""
         if self.state.placeholder is None:
             self.lockwarden.module_work.ask()
         else:
             self.lockwarden.module_work.read_again()
 
     def action_diff(self) -> None:
-        """Show what is new in the selected module since it was accepted."""
+        """Show how the selected module has changed since it was accepted."""
         self._catch_up()
         if self.state.call is not None and accepted_of(self.state.call) is not None:
             self.lockwarden.module_work.diff(self.state.call)
 
     def action_accept(self) -> None:
-        """Accept the selected call as it is today."""
         self._catch_up()
-        if self.state.call is not None and not (why := why_not_accepted(self.state.call)):
+        if self.state.call is not None and not (reason := why_not_accepted(self.state.call)):
             self.lockwarden.module_work.accept((self.state.call,))
         elif self.state.call is not None:
-            self.say(why)
+            self.say(reason)
 
     def action_accept_all(self) -> None:
         """Accept every call that neither moved nor changed since it was accepted."""
         self.lockwarden.module_work.accept(self._doable.acceptable)
 
     def action_pin(self) -> None:
-        """Pin the selected call to what it means today."""
         self._catch_up()
-        if self.state.call is not None and not (why := why_not_pinned(self.state.call)):
+        if self.state.call is not None and not (reason := why_not_pinned(self.state.call)):
             self.lockwarden.module_work.pin((self.state.call,))
         elif self.state.call is not None:
-            self.say(why)
+            self.say(reason)
 
     def action_pin_all(self) -> None:
-        """Pin every call that can be."""
         self.lockwarden.module_work.pin(self._doable.pinnable)
 
     def action_finding(self, step: int) -> None:
-        """Go to the next or the previous entry that something speaks against."""
+        """Select the next or previous entry with a finding."""
         self._catch_up()
         self.lockwarden.modules = next_finding(self.state, self._doable.objected, step)
 
     def action_help(self) -> None:
-        """Show all keys."""
         self.app.push_screen(HelpScreen(self))
 
     def action_back(self) -> None:
-        """Give the asking up, or go back."""
+        """Cancel the running operation, or close the screen if idle."""
         if not self._busy:
             self.action_close()
             return
-        asking = self.state.asking is not None
+        is_querying = self.state.asking is not None
 
         def cancel() -> None:
             self.lockwarden.module_work.cancel()
-            self.say(with_keys("cancelled; ⟨ask modules⟩ asks again") if asking else "cancelled")
+            self.say(with_keys("cancelled; ⟨ask modules⟩ asks again") if is_querying else "cancelled")
 
-        self._once_confirmed("Cancel what is being asked?" if asking else "Cancel fetching the packages?", cancel)
+        self._once_confirmed("Cancel what is being asked?" if is_querying else "Cancel fetching the packages?", cancel)
 
     @property
     def _busy(self) -> bool:
         return self.state.asking is not None or self.state.fetching
 
     def _once_confirmed(self, title: str, cancel: Callable[[], None]) -> None:
-        run = self.lockwarden.module_work.begun_at
+        started_at = self.lockwarden.module_work.begun_at
 
-        def runs_on() -> bool:
-            return self._busy and self.lockwarden.module_work.begun_at == run
+        def is_still_running() -> bool:
+            return self._busy and self.lockwarden.module_work.begun_at == started_at
 
-        once_cancelling_is_confirmed(self, title, run, runs_on, cancel)
+        once_cancelling_is_confirmed(self, title, started_at, is_still_running, cancel)
 
     def action_close(self) -> None:
-        """Go back; what has run for a while is not given up without a question."""
+        """Close the screen, prompting before cancelling a long-running operation."""
         if self._busy:
             self._once_confirmed("Leave, and cancel what is running?", self._close)
         else:

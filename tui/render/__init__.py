@@ -1,1 +1,1 @@
-"""Values as text and styles for the screens."""
+"""Pure functions that turn state into styled text."""

@@ -1,4 +1,4 @@
-"""What a running audit shows of itself on one line: for how long, who keeps silent, what arrives. Pure."""
+"""Render a running audit's elapsed time, stalled hosts, retries and downloads."""
 
 from __future__ import annotations
 
@@ -12,20 +12,20 @@ _GAP = 2
 
 
 def pulse_line(pulse: Pulse, width: int) -> Content:
-    """As much as fits, the most urgent first; empty while an audit has lasted less than a second."""
+    """Render as many details as fit, most urgent first. The line is empty for the first second."""
     if pulse.elapsed < PATIENCE:
         return Content("")
-    parts = [(f"? {silent_words(each)}", Hue.OPEN) for each in pulse.silent]
+    parts = [(f"? {silent_words(stalled)}", Hue.OPEN) for stalled in pulse.silent]
     parts += [(f"? {retry_words(retry)}", Hue.OPEN) for retry in pulse.retries]
     if pulse.received:
         parts.append((arriving_words(pulse), Hue.PLAIN))
-    shown = [plain(duration(pulse.elapsed), STYLES[Hue.QUIET])]
-    left = width - shown[0].cell_length
-    for place, (words, hue) in enumerate(parts):
-        left -= _GAP
-        if place and cells(words) > left:
+    rendered = [plain(duration(pulse.elapsed), STYLES[Hue.QUIET])]
+    remaining = width - rendered[0].cell_length
+    for index, (message, color) in enumerate(parts):
+        remaining -= _GAP
+        if index and cells(message) > remaining:
             break
-        told = shorten(words, left)
-        left -= cells(told)
-        shown.append(plain(told, STYLES[hue]))
-    return Content(" " * _GAP).join(shown)
+        text = shorten(message, remaining)
+        remaining -= cells(text)
+        rendered.append(plain(text, STYLES[color]))
+    return Content(" " * _GAP).join(rendered)

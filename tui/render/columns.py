@@ -1,4 +1,4 @@
-"""The columns of the hash table for a given width: none is cut in a verdict's word, and all fit without scrolling."""
+"""Choose hash table columns that fit without scrolling or truncating a verdict."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PADDING: Final = 2
 
 
 class ColumnName(StrEnum):
-    """The columns, by their headers."""
+    """Column headers."""
 
     VERDICT = "Verdict"
     CHANGE = "Chg"
@@ -27,7 +27,7 @@ class ColumnName(StrEnum):
 
 
 class Column(Struct, frozen=True):
-    """One column and the cells that its content may take."""
+    """A column and its content width in cells."""
 
     name: ColumnName
     width: int
@@ -52,7 +52,7 @@ _LAYOUTS: Final = (
     (_VERDICT, Column(ColumnName.HASH, 10), _DECISION),
     (_VERDICT, Column(ColumnName.HASH, 6)),
 )
-"""From wide to narrow; what a narrow one lacks is in the detail screen."""
+"""Layouts from widest to narrowest. The detail screen shows any omitted columns."""
 
 
 _OPTIONAL: Final = {
@@ -61,30 +61,29 @@ _OPTIONAL: Final = {
     ColumnName.REGISTRY: "registry",
     ColumnName.LOCAL: "local",
 }
-"""Columns that a person may do without, by what the settings call them."""
+"""The columns that users can hide, with their names in the settings file."""
 
 
 def columns_for(
     width: int, *, compared: bool = False, chosen: tuple[str, ...] = tuple(_OPTIONAL.values())
 ) -> tuple[Column, ...]:
-    """The columns that fit into `width` cells. The hash takes what is left, then the platform.
+    """Return the columns that fit in `width`, giving spare room to the hash and then the platform.
 
-    Where the lock file is `compared` with an earlier state, one more tells how each hash moved, after the verdict. Of
-    those that can be left out, only the `chosen` ones are there.
+    `compared` adds the change column. Optional columns are included only if they are `enabled`.
     """
-    for full in _LAYOUTS:
-        each = tuple(column for column in full if _OPTIONAL.get(column.name, "") in ("", *chosen))
-        layout = (each[0], _CHANGE, *each[1:]) if compared and len(each) > 2 else each
-        left = width - sum(column.width + PADDING for column in layout)
-        if left >= 0:
-            return tuple(_widened(column, left) for column in layout)
+    for full_layout in _LAYOUTS:
+        columns = tuple(column for column in full_layout if _OPTIONAL.get(column.name, "") in ("", *chosen))
+        layout = (columns[0], _CHANGE, *columns[1:]) if compared and len(columns) > 2 else columns
+        spare = width - sum(column.width + PADDING for column in layout)
+        if spare >= 0:
+            return tuple(_widened(column, spare) for column in layout)
     return (_VERDICT,)
 
 
 def _widened(column: Column, left: int) -> Column:
-    for_hash = min(left, _LONGEST_HASH - 14)
+    hash_share = min(left, _LONGEST_HASH - 14)
     if column.name is ColumnName.HASH:
-        return Column(column.name, column.width + for_hash)
+        return Column(column.name, column.width + hash_share)
     if column.name is ColumnName.PLATFORM:
-        return Column(column.name, column.width + left - for_hash)
+        return Column(column.name, column.width + left - hash_share)
     return column

@@ -1,4 +1,4 @@
-"""The counts behind the answer: what speaks against committing, loudest first, and what the verdicts are. Pure."""
+"""Compute the problem and verdict counts for the status line."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from lockwarden.tui.render.styles import APPROVED, REMOVED, SEVERITIES, UNWRITTE
 
 
 class CountKind(Enum):
-    """What is counted, which decides what is left out first where there is little room."""
+    """The category of a count, which determines what is dropped first on a narrow screen."""
 
     UNWRITTEN = auto()
-    """Decisions that would be lost by leaving: no room is too small for them."""
+    """Unsaved decisions. Always shown."""
     LOUD = auto()
-    """A provider with an alarm, or with a change that objects."""
+    """A provider with a signing key alarm or a blocking change."""
     FINDING = auto()
     ERROR = auto()
     WARNING = auto()
@@ -39,34 +39,33 @@ class CountKind(Enum):
 
 
 class Count(Struct, frozen=True, kw_only=True):
-    """So many of something."""
+    """One count in the status line."""
 
     kind: CountKind
     number: int
     word: str
     look: Look
     filter: str = ""
-    """What choosing the count shows alone, as it would be typed; empty when that means nothing."""
+    """The filter query to apply when the count is clicked, if any."""
     opens: str = ""
-    """The action of the review that choosing it does instead, where no list of hashes can be narrowed to it."""
+    """The action to run on click if the count has no filter."""
 
     @property
     def text(self) -> str:
-        """The count in words, behind its glyph."""
         return f"{self.look.glyph} {self.number} {self.word}"
 
 
 Form = tuple[Count, ...]
 ON_ONE_LINE: Final = 3
-"""Forms of the counts that may stand behind the words; shorter ones get a line of their own."""
+"""How many variants may share a line with the status. Shorter variants get their own line."""
 
 
 def counts_of(review: Review) -> Form:
-    """Everything that is counted, in the order in which it is told; nothing that there is none of."""
+    """Return the non-zero counts in display order."""
     verdicts, approved = review.counts, sum(provider.approved for provider in review.providers if not provider.waiting)
     waiting, removed = sum(provider.waiting for provider in review.providers), len(review.removed)
     unexplained = verdicts.get(Verdict.UNEXPLAINED, 0) - approved
-    found = (
+    counts = (
         *_errors(review, loud=True),
         _verdict(CountKind.FINDING, Verdict.DISOWNED, verdicts.get(Verdict.DISOWNED, 0)),
         _verdict(CountKind.FINDING, Verdict.UNEXPLAINED, unexplained),
@@ -86,7 +85,7 @@ def counts_of(review: Review) -> Form:
         _verdict(CountKind.ASIDE, Verdict.OFFERED, verdicts.get(Verdict.OFFERED, 0)),
         Count(kind=CountKind.WAITING, number=waiting, word="waiting", look=WAITING, filter="is:waiting"),
     )
-    return tuple(count for count in found if count.number)
+    return tuple(count for count in counts if count.number)
 
 
 def _plural(noun: str, number: int) -> str:
@@ -98,7 +97,7 @@ def _verdict(kind: CountKind, verdict: Verdict, number: int) -> Count:
 
 
 def _errors(review: Review, *, loud: bool) -> Iterator[Count]:
-    """How many providers have which error; the alarms and the changes are loud. Then those of policy and approvals."""
+    """Count providers per error code: alarms and changes if `severe`, otherwise the rest and file-level errors."""
     per_code = _providers_by_code(review, Severity.ERROR)
     order = sorted(per_code, key=lambda code: code not in ALARMS)
     for code in order:
@@ -111,7 +110,7 @@ def _errors(review: Review, *, loud: bool) -> Iterator[Count]:
 
 
 def _warnings(review: Review) -> Iterator[Count]:
-    """How many providers have which change that warns, and what else does."""
+    """Count providers per change warning, followed by file-level warnings."""
     for code, number in _providers_by_code(review, Severity.WARNING).items():
         if code in CHANGE_CODES:
             yield _problem(CountKind.WARNING, code, number, SEVERITIES[Severity.WARNING], query=f"problem:{code}")
@@ -135,33 +134,33 @@ def _by_code(problems: Iterable[Problem], severity: Severity) -> Counter[Problem
 
 
 def forms(counts: Form) -> tuple[Form, ...]:
-    """The counts from the fullest form to the shortest."""
+    """Return variants of the counts, from longest to shortest."""
     merged = _without(_merged(counts), CountKind.ASIDE)
-    settled = _without(merged, CountKind.WAITING)
-    plainer = _without(settled, CountKind.NEW, CountKind.REMOVED)
-    graver = _without(plainer, CountKind.APPROVED, CountKind.GOOD)
-    gravest = _without(graver, CountKind.WARNING)
-    few = _firsts(gravest, CountKind.LOUD, CountKind.ERROR)
+    without_waiting = _without(merged, CountKind.WAITING)
+    without_changes = _without(without_waiting, CountKind.NEW, CountKind.REMOVED)
+    problems_only = _without(without_changes, CountKind.APPROVED, CountKind.GOOD)
+    without_warnings = _without(problems_only, CountKind.WARNING)
+    minimal = _firsts(without_warnings, CountKind.LOUD, CountKind.ERROR)
     return (
         counts,
         _without(counts, CountKind.ASIDE),
         merged,
-        settled,
-        plainer,
-        graver,
-        _firsts(plainer, CountKind.WARNING),
-        _firsts(graver, CountKind.WARNING),
-        gravest,
-        few,
-        _without(few, CountKind.ERROR, CountKind.OPEN),
-        few[: 1 + any(count.kind is CountKind.UNWRITTEN for count in few)] or plainer[:1],
+        without_waiting,
+        without_changes,
+        problems_only,
+        _firsts(without_changes, CountKind.WARNING),
+        _firsts(problems_only, CountKind.WARNING),
+        without_warnings,
+        minimal,
+        _without(minimal, CountKind.ERROR, CountKind.OPEN),
+        minimal[: 1 + any(count.kind is CountKind.UNWRITTEN for count in minimal)] or without_changes[:1],
     )
 
 
 def unwritten_count(number: int) -> Form:
-    """The decisions that are not in the lock file yet, before everything else; nothing where there are none."""
-    word = f"{_plural('decision', number)} unwritten"
-    return (Count(kind=CountKind.UNWRITTEN, number=number, word=word, look=UNWRITTEN, opens="diff"),) if number else ()
+    """Return the count of unsaved decisions, or an empty tuple if there are none."""
+    label = f"{_plural('decision', number)} unwritten"
+    return (Count(kind=CountKind.UNWRITTEN, number=number, word=label, look=UNWRITTEN, opens="diff"),) if number else ()
 
 
 def _without(counts: Form, *kinds: CountKind) -> Form:
@@ -169,23 +168,22 @@ def _without(counts: Form, *kinds: CountKind) -> Form:
 
 
 def _firsts(counts: Form, *kinds: CountKind) -> Form:
-    """Of these kinds only the first count each."""
     seen: set[CountKind] = set()
-    kept = []
+    retained = []
     for count in counts:
         if count.kind not in kinds or count.kind not in seen:
-            kept.append(count)
+            retained.append(count)
         seen.add(count.kind)
-    return tuple(kept)
+    return tuple(retained)
 
 
 def _merged(counts: Form) -> Form:
-    """Findings of several verdicts as one count, in the place of the first."""
+    """Combine the finding verdicts into one count, at the position of the first."""
     findings = [count for count in counts if count.kind is CountKind.FINDING]
     if len(findings) < 2:
         return counts
     number = sum(finding.number for finding in findings)
-    together = Count(
+    combined = Count(
         kind=CountKind.FINDING,
         number=number,
         word="findings",
@@ -194,4 +192,4 @@ def _merged(counts: Form) -> Form:
     )
     first = counts.index(findings[0])
     rest = [count for count in counts if count.kind is not CountKind.FINDING]
-    return (*rest[:first], together, *rest[first:])
+    return (*rest[:first], combined, *rest[first:])

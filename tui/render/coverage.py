@@ -1,4 +1,4 @@
-"""Where a client would install with a lock file: a sentence, a table, and the reason of each open cell. Pure."""
+"""Render whether `init` would succeed for each platform and source."""
 
 from __future__ import annotations
 
@@ -33,15 +33,12 @@ _SAID: Final = {
     Installability.UNUSED: "installed from none of the sources",
 }
 _PLATFORM: Final = 16
-"""Cells of the column with the platforms."""
 _NARROWEST: Final = 18
-"""Cells that a source's column needs at least."""
 _SHOWN: Final = 4
-"""Platforms of a source that are named before a reason."""
 
 
 def overview(matrices: Iterable[CoverageMatrix | None], width: int) -> Iterator[Content]:
-    """How many providers come to what at their worst, the worst first."""
+    """Render the number of providers by their worst result, worst first."""
     worst = Counter(None if matrix is None else matrix.worst for matrix in matrices)
     head = Content(f"{counted(worst.total(), 'provider')}:")
     parts = [
@@ -58,16 +55,16 @@ def overview(matrices: Iterable[CoverageMatrix | None], width: int) -> Iterator[
 
 
 def render_matrix(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
-    """The sentence, the table as far as it fits beside each other, and the reason of each cell that is not fine."""
+    """Render a provider's summary, its coverage table and the reasons for any gaps."""
     yield from hanging(Content(""), plain(matrix.summary[:1].upper() + matrix.summary[1:] + "."), width)
     yield from _table(matrix, width)
     yield from _reasons(matrix, width)
 
 
 def _table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
-    """The table, or one line for each cell where the sources do not fit beside each other."""
-    room = min(40, (width - _PLATFORM) // max(1, len(matrix.sources)))
-    if room < _NARROWEST:
+    """Render the table, or one line per cell if the source columns do not fit."""
+    available = min(40, (width - _PLATFORM) // max(1, len(matrix.sources)))
+    if available < _NARROWEST:
         for row in matrix.rows:
             for coverage in row:
                 yield from sentence(
@@ -75,7 +72,7 @@ def _table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
                 )
         return
     if matrix.rows:
-        yield Content(" " * _PLATFORM) + _cells([(source.id, QUIET) for source in matrix.sources], room)
+        yield Content(" " * _PLATFORM) + _cells([(source.id, QUIET) for source in matrix.sources], available)
     for row in matrix.rows:
         platform = shorten(str(row[0].platform), _PLATFORM - 2)
         head = Content(platform).pad_right(_PLATFORM - cells(platform))
@@ -83,33 +80,33 @@ def _table(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
             (f"{STANDINGS[coverage.standing].glyph} {coverage.label}", STANDINGS[coverage.standing].style)
             for coverage in row
         ]
-        yield head + _cells(marks, room)
+        yield head + _cells(marks, available)
 
 
 def _cells(texts: Sequence[tuple[str, str]], room: int) -> Content:
-    """Texts in their styles beside each other, `room` cells each."""
+    """Join styled texts, padding each to `column_width`."""
     parts = []
     for text, style in texts:
-        shown = plain(shorten(text, room - 2), style)
-        parts.append(shown.pad_right(room - shown.cell_length))
+        cell = plain(shorten(text, room - 2), style)
+        parts.append(cell.pad_right(room - cell.cell_length))
     return Content("").join(parts).rstrip()
 
 
 def _reasons(matrix: CoverageMatrix, width: int) -> Iterator[Content]:
-    """Why each cell is as it is, cells with the same reason together, with what to do."""
+    """Render each distinct reason once, with the affected cells and a hint."""
     groups: dict[tuple[Installability, str], list[Coverage]] = {}
     for row in matrix.rows:
         for coverage in row:
             if coverage.standing not in {Installability.WORKS, Installability.UNUSED}:
                 groups.setdefault((coverage.standing, coverage.reason), []).append(coverage)
     order = list(Installability)
-    for (standing, reason), alike in sorted(groups.items(), key=lambda each: order.index(each[0][0])):
-        yield from sentence(STANDINGS[standing], f"{_places(alike)}: {reason}", width)
-        yield from _remedies(alike, width)
+    for (installability, reason), group in sorted(groups.items(), key=lambda item: order.index(item[0][0])):
+        yield from sentence(STANDINGS[installability], f"{_places(group)}: {reason}", width)
+        yield from _remedies(group, width)
 
 
 def _places(alike: list[Coverage]) -> str:
-    """Platforms by their sources, not too many of them; sources with the same platforms stand together."""
+    """List platforms per source, merging sources that have the same platforms."""
     by_source: dict[str, list[str]] = {}
     for coverage in alike:
         by_source.setdefault(coverage.source, []).append(str(coverage.platform))
@@ -117,22 +114,22 @@ def _places(alike: list[Coverage]) -> str:
     for source, platforms in by_source.items():
         sources.setdefault(tuple(platforms), []).append(source)
     parts = []
-    for names, of_them in sources.items():
-        more = f" and {len(names) - _SHOWN} more" if len(names) > _SHOWN else ""
-        parts.append(f"{', '.join(names[:_SHOWN])}{more} from {' and '.join(of_them)}")
+    for names, source_ids in sources.items():
+        suffix = f" and {len(names) - _SHOWN} more" if len(names) > _SHOWN else ""
+        parts.append(f"{', '.join(names[:_SHOWN])}{suffix} from {' and '.join(source_ids)}")
     return "; ".join(parts)
 
 
 def _remedies(alike: list[Coverage], width: int) -> Iterator[Content]:
-    """What to do, once where it is the same but for the platform."""
-    by_shape: dict[Hashable, list[Coverage]] = {}
+    """Render hints, merging those that differ only in their platform."""
+    by_action: dict[Hashable, list[Coverage]] = {}
     for coverage in alike:
         if coverage.remedy:
-            by_shape.setdefault(_identify_action(coverage.remedy), []).append(coverage)
-    for group in by_shape.values():
-        others = len({coverage.remedy for coverage in group}) > 1
-        likewise = "; likewise for the other platforms" if others else ""
-        yield from advice(group[0].remedy + likewise, width)
+            by_action.setdefault(_identify_action(coverage.remedy), []).append(coverage)
+    for group in by_action.values():
+        has_variants = len({coverage.remedy for coverage in group}) > 1
+        suffix = "; likewise for the other platforms" if has_variants else ""
+        yield from advice(group[0].remedy + suffix, width)
 
 
 def _identify_action(hint: str) -> Hashable:

@@ -1,4 +1,4 @@
-"""What to tell when the app ended before a person left it: why, and which decisions were not written. Pure."""
+"""Report why the app exited unexpectedly and which decisions were lost."""
 
 from __future__ import annotations
 
@@ -10,26 +10,26 @@ from lockwarden.core.review.editing.writing import unwritten
 from lockwarden.tui.state.files import Files
 
 MAX_LINES: Final = 40
-"""Decisions that are named; the count of all of them is always said."""
+"""The maximum number of decisions to list. The rest are counted."""
 _BOX: Final = re.compile(r"[\u2500-\u257f]")
 _PLACE: Final = re.compile(r"(\S+\.py:\d+) in ")
 
 
 def fault_in_words(printed: str) -> str:
-    """What ended the app, from the traceback that Textual would have printed: the error, and where; never the values.
+    """Extract the error and its location from Textual's traceback, omitting variable values.
 
-    Textual tells nobody else of an error in the handling of a message. A traceback is drawn in boxes, and the error
-    stands below the last of them; a text without boxes is taken as it is.
+    The traceback is Textual's only report of an error in a message handler. The error follows the last box; text
+    without boxes is used as is.
     """
     lines = printed.splitlines()
     boxed = [number for number, line in enumerate(lines) if _BOX.search(line)]
-    below = " ".join(" ".join(lines[boxed[-1] + 1 if boxed else 0 :]).split())
-    places = _PLACE.findall(printed)
-    return f"{places[-1]}: {below}" if places and below else below
+    message = " ".join(" ".join(lines[boxed[-1] + 1 if boxed else 0 :]).split())
+    locations = _PLACE.findall(printed)
+    return f"{locations[-1]}: {message}" if locations and message else message
 
 
 def lost_decisions(files: Files) -> Iterator[str]:
-    """The decisions that were not written, a line each, as far as there is room."""
+    """Yield one line per unsaved decision, up to `MAX_LINES`."""
     lost = [
         f"{decision} {row.hash.text} of {provider.address} {provider.entry.version} in {path}"
         for path, session in files.sessions.items()

@@ -1,4 +1,4 @@
-"""Where one lock file of several stands, in a few words: its answer, its counts by glyph, its place in a list. Pure."""
+"""Compute the status and counts shown in the lock file list."""
 
 from __future__ import annotations
 
@@ -17,40 +17,39 @@ from lockwarden.tui.render.text import cells
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.session import Session, decisions_of, status_of
 
-ANSWER_WIDTH: Final = max(len(each.label) for each in Answer)
+ANSWER_WIDTH: Final = max(len(status.label) for status in Answer)
 
 
 class FileLine(Struct, frozen=True, kw_only=True):
-    """What one line of the list tells."""
+    """The data for one row of the list."""
 
     path: Path
     status: Answer
     counts: tuple[tuple[Look, int], ...] = ()
-    """How many there are of what each glyph stands for, the loudest first."""
+    """Counts per indicator, most severe first."""
     unwritten: int = 0
-    """Decisions that are not in the file yet."""
+    """The number of unsaved decisions."""
     changed: bool = False
-    """Whether the change touches it."""
+    """Whether the file differs from the base revision."""
     drifts: int = 0
-    """Providers that it locks in another way than is usual here, and not just for a platform."""
+    """The number of providers locked differently than in most files, ignoring platform-only differences."""
     reason: str = ""
-    """Why it cannot be read, in a sentence from anywhere."""
+    """Why the file cannot be read. May contain untrusted text."""
 
 
 def line_of(files: Files, path: Path) -> FileLine:
-    """What the list tells of one file."""
     session = files.sessions[path]
     status = status_of(session, running=files.progress.running)
     if status in {Answer.UNREADABLE, Answer.READING} or session.review is None:
         reason = reason_of(session) if status is Answer.UNREADABLE else ""
         return FileLine(path=path, status=status, reason=reason)
-    by_look = Counter[Look]()
+    by_indicator = Counter[Look]()
     for count in counts_of(session.review):
-        by_look[count.look] += count.number
+        by_indicator[count.look] += count.number
     return FileLine(
         path=path,
         status=status,
-        counts=tuple(by_look.items()),
+        counts=tuple(by_indicator.items()),
         unwritten=decisions_of(session),
         changed=session.changed,
         drifts=files.apart.get(session.review.lock_file.path, 0),
@@ -58,12 +57,14 @@ def line_of(files: Files, path: Path) -> FileLine:
 
 
 def counts_width(line: FileLine) -> int:
-    """How many cells the counts of a line take beside each other."""
-    return sum(cells(f"{look.glyph} {number}") for look, number in line.counts) + 2 * max(0, len(line.counts) - 1)
+    """Return the width of a row's counts in cells."""
+    return sum(cells(f"{indicator.glyph} {number}") for indicator, number in line.counts) + 2 * max(
+        0, len(line.counts) - 1
+    )
 
 
 def reason_of(session: Session) -> str:
-    """Why a file cannot be read, in one sentence; where there are several reasons, the first and how many more."""
+    """Return the first reason a file cannot be read, with the number of further reasons."""
     if session.placeholder is None or not session.placeholder.rows:
         return ""
     (first, _), *more = session.placeholder.rows
@@ -71,27 +72,26 @@ def reason_of(session: Session) -> str:
 
 
 class FilesSummary(Struct, frozen=True, kw_only=True):
-    """What is told of all files together."""
+    """Totals for all lock files."""
 
     worst: Answer
     numbers: Mapping[Answer, int]
     unwritten: int
-    """Decisions that are not in their files yet."""
+    """The number of unsaved decisions."""
     changed: int
-    """Files that the change touches."""
+    """The number of files that differ from the base revision."""
     drifting: int
-    """Files that lock some provider in another way than is usual here, and not just for a platform."""
+    """The number of files with drift, ignoring platform-only differences."""
 
 
 NO_FILES: Final = FilesSummary(worst=Answer.READING, numbers=MappingProxyType({}), unwritten=0, changed=0, drifting=0)
 
 
 def summary_of(files: Files, statuses: Iterable[Answer], unwritten: int) -> FilesSummary:
-    """The whole of the list, where each file stands so and so many decisions are not written."""
-    numbers = Counter(statuses)
+    counts = Counter(statuses)
     return FilesSummary(
-        worst=next((each for each in Answer if numbers[each]), Answer.READING),
-        numbers=MappingProxyType({each: numbers[each] for each in Answer if numbers[each]}),
+        worst=next((status for status in Answer if counts[status]), Answer.READING),
+        numbers=MappingProxyType({status: counts[status] for status in Answer if counts[status]}),
         unwritten=unwritten,
         changed=sum(session.changed for session in files.sessions.values()),
         drifting=len(files.apart),
@@ -99,13 +99,10 @@ def summary_of(files: Files, statuses: Iterable[Answer], unwritten: int) -> File
 
 
 def next_objection(files: Files, step: int) -> Path | None:
-    """The next listed file that a person has to see to (`step` 1) or the previous one (-1), going round at the end.
-
-    That is one that something speaks against, or that the change touches.
-    """
+    """Return the next (`step` 1) or previous (-1) listed file that changed or has findings, wrapping around."""
     paths = files.listed
-    at = paths.index(files.current) if files.current in paths else -1
-    order = [paths[(at + step * ahead) % len(paths)] for ahead in range(1, len(paths) + 1)]
+    index = paths.index(files.current) if files.current in paths else -1
+    order = [paths[(index + step * offset) % len(paths)] for offset in range(1, len(paths) + 1)]
     sessions = ((path, files.sessions[path]) for path in order)
     running = files.progress.running
     return next(

@@ -1,4 +1,4 @@
-"""The list of lock files in words: a line each, one line about all, and what is told of the selected one. Pure."""
+"""Render the rows, summary and detail pane of the lock file list."""
 
 from __future__ import annotations
 
@@ -29,20 +29,19 @@ DRIFT: Final = Look("≠", Hue.OPEN)
 CHANGED: Final = Look("±", Hue.NEW)
 USUAL: Final = Look("·", Hue.QUIET)
 LISTS: Final = "lists"
-"""Of a count: what choosing it lists alone."""
+"""Style metadata key: the status to filter the list by on click."""
 DOES: Final = "does"
-"""Of a count: the action that choosing it does instead."""
+"""Style metadata key: the action to run on click."""
 FILTERS: Final = "filters"
-"""Of a count of one file: what the review of the file is filtered by, which choosing it opens."""
+"""Style metadata key: the filter to open the file's review with on click."""
 _FEW: Final = 3
-"""Paths, or hashes, that one sentence names."""
+"""The maximum number of paths or hashes in one message."""
 _MOST: Final = 10
-"""Providers that drift, or ways in which one is locked elsewhere, that are told one by one."""
 _GAP: Final = 2
 
 
 class Columns(Struct, frozen=True, kw_only=True):
-    """How many cells each part of a line gets; zero leaves it out. The detail below the list tells all of it."""
+    """Column widths in cells. Zero hides a column."""
 
     path: int
     answer: int
@@ -53,44 +52,44 @@ class Columns(Struct, frozen=True, kw_only=True):
 
 
 def columns_for(width: int, longest: int, summary: FilesSummary, most_counts: int | None = None) -> Columns:
-    """The columns for a width, where the longest path takes so many cells; what no file has takes none.
+    """Return the column widths for `width`, hiding columns that no file needs.
 
-    Once it is known how many cells the counts of one file take at most, the paths get what answers and counts leave.
+    Once `max_counts_width` is known, paths get the space that the status and counts do not use.
     """
     sizes = (28, 9, 14, 8) if width >= 100 else (14, 1, 5, 8) if width >= 70 else (0, 1, 4, 1)
     counts, changed, unwritten, drift = sizes
     changed = changed if summary.changed else 0
     unwritten = unwritten if summary.unwritten else 0
     drift = drift if summary.drifting else 0
-    answer = ANSWER_WIDTH
+    status_width = ANSWER_WIDTH
     if most_counts is not None:
-        answer = max(
-            (len(number.label) for number in summary.numbers if number is not Answer.UNREADABLE), default=answer
+        status_width = max(
+            (len(status.label) for status in summary.numbers if status is not Answer.UNREADABLE), default=status_width
         )
-    taken = 2 + sum(each + _GAP for each in (answer, changed, unwritten, drift) if each)
+    used = 2 + sum(size + _GAP for size in (status_width, changed, unwritten, drift) if size)
     if most_counts is not None:
-        counts = most_counts if longest + taken + most_counts + _GAP <= width else min(counts, most_counts)
-    taken += counts + _GAP if counts else 0
-    path = max(8, min(longest, width - taken))
-    return Columns(path=path, answer=answer, counts=counts, changed=changed, unwritten=unwritten, drift=drift)
+        counts = most_counts if longest + used + most_counts + _GAP <= width else min(counts, most_counts)
+    used += counts + _GAP if counts else 0
+    path = max(8, min(longest, width - used))
+    return Columns(path=path, answer=status_width, counts=counts, changed=changed, unwritten=unwritten, drift=drift)
 
 
 def shown_path(path: Path) -> str:
-    """A path without the name that nearly every lock file has."""
+    """Return the path without the default lock file name."""
     return f"{path.parent}/" if path.name == LOCK_FILE_NAME else str(path)
 
 
 def file_line(line: FileLine, columns: Columns, width: int, name: str = "") -> Content:
-    """One file on one line; `name` is its path as the list has it, cut so that no two look alike."""
-    look = ANSWERS[line.status]
+    """Render a file's row. `name` is its path, already truncated to be unique."""
+    indicator = ANSWERS[line.status]
     style = "bold" if line.status.objects else ""
     path = Content.styled(shorten_middle(name or shown_path(line.path), columns.path), style)
-    head = Content.assemble((look.glyph, look.style), " ", _padded(path, columns.path), " " * _GAP)
-    answer = Content.styled(line.status.label, look.style)
+    head = Content.assemble((indicator.glyph, indicator.style), " ", _padded(path, columns.path), " " * _GAP)
+    status_label = Content.styled(line.status.label, indicator.style)
     if line.reason:
-        reason = shorten(f": {line.reason}", width - head.cell_length - answer.cell_length)
-        return head + answer + Content(reason)
-    parts = [_padded(answer, columns.answer)]
+        reason = shorten(f": {line.reason}", width - head.cell_length - status_label.cell_length)
+        return head + status_label + Content(reason)
+    parts = [_padded(status_label, columns.answer)]
     if columns.counts:
         parts.append(_padded(_counted(line, columns.counts), columns.counts))
     if columns.changed:
@@ -107,53 +106,50 @@ def _padded(content: Content, width: int) -> Content:
 
 
 def _counted(line: FileLine, room: int) -> Content:
-    """The counts by glyph, as many as fit, the loudest first."""
-    told = Content("")
-    for look, number in line.counts:
-        longer = spaced(told, Content.styled(f"{look.glyph} {number}", look.style))
-        if longer.cell_length > room:
+    """Render as many counts as fit, most severe first."""
+    content = Content("")
+    for indicator, number in line.counts:
+        extended = spaced(content, Content.styled(f"{indicator.glyph} {number}", indicator.style))
+        if extended.cell_length > room:
             break
-        told = longer
-    return told
+        content = extended
+    return content
 
 
 def _changed(line: FileLine, room: int) -> Content:
-    words = f"{CHANGED.glyph} changed" if room > 1 else CHANGED.glyph
-    return Content.styled(words, CHANGED.style) if line.changed else Content("")
+    label = f"{CHANGED.glyph} changed" if room > 1 else CHANGED.glyph
+    return Content.styled(label, CHANGED.style) if line.changed else Content("")
 
 
 def _unwritten(line: FileLine, room: int) -> Content:
     if not line.unwritten:
         return Content("")
-    words = f"{UNWRITTEN.glyph} {line.unwritten} unwritten"
-    return Content.styled(words if len(words) <= room else f"{UNWRITTEN.glyph} {line.unwritten}", UNWRITTEN.style)
+    label = f"{UNWRITTEN.glyph} {line.unwritten} unwritten"
+    return Content.styled(label if len(label) <= room else f"{UNWRITTEN.glyph} {line.unwritten}", UNWRITTEN.style)
 
 
 def _drifts(line: FileLine, room: int) -> Content:
-    words = f"{DRIFT.glyph} drifts" if room > 1 else DRIFT.glyph
-    return Content.styled(words, DRIFT.style) if line.drifts else Content("")
+    label = f"{DRIFT.glyph} drifts" if room > 1 else DRIFT.glyph
+    return Content.styled(label, DRIFT.style) if line.drifts else Content("")
 
 
 def render_summary(summary: FilesSummary, width: int, *, chosen: str = "", changes_only: bool = False) -> Content:
-    """The answer for all files, and how many there are of each, on as many lines as that takes.
-
-    Each count can be clicked; the one that is `chosen` is drawn the other way round.
-    """
+    """Render the overall status and clickable counts. The active `status_filter` is shown in reverse video."""
     worst = summary.worst
     parts = [Content.styled(worst.label, f"bold {STYLES[ANSWERS[worst].hue]}".strip())]
     for status, number in summary.numbers.items():
-        told = f"{ANSWERS[status].glyph} {number:,} {_WORDS[status]}"
-        parts.append(_clickable(told, ANSWERS[status].style, {LISTS: str(status)}, chosen=chosen == status))
+        text = f"{ANSWERS[status].glyph} {number:,} {_WORDS[status]}"
+        parts.append(_clickable(text, ANSWERS[status].style, {LISTS: str(status)}, chosen=chosen == status))
     if summary.changed:
-        told = f"{CHANGED.glyph} {summary.changed:,} changed"
-        parts.append(_clickable(told, CHANGED.style, {DOES: "changes_only"}, chosen=changes_only))
+        text = f"{CHANGED.glyph} {summary.changed:,} changed"
+        parts.append(_clickable(text, CHANGED.style, {DOES: "changes_only"}, chosen=changes_only))
     if summary.drifting:
         verb = "drifts" if summary.drifting == 1 else "drift"
-        told = f"{DRIFT.glyph} {summary.drifting:,} {verb}"
-        parts.append(_clickable(told, DRIFT.style, {LISTS: DRIFTING}, chosen=chosen == DRIFTING))
+        text = f"{DRIFT.glyph} {summary.drifting:,} {verb}"
+        parts.append(_clickable(text, DRIFT.style, {LISTS: DRIFTING}, chosen=chosen == DRIFTING))
     if summary.unwritten:
-        told = f"{UNWRITTEN.glyph} {counted(summary.unwritten, 'decision')} unwritten"
-        parts.append(_clickable(told, UNWRITTEN.style, {DOES: "diff"}, chosen=False))
+        text = f"{UNWRITTEN.glyph} {counted(summary.unwritten, 'decision')} unwritten"
+        parts.append(_clickable(text, UNWRITTEN.style, {DOES: "diff"}, chosen=False))
     return lines(*_wrapped(parts, width))
 
 
@@ -184,10 +180,7 @@ def _wrapped(parts: Iterable[Content], width: int) -> Iterator[Content]:
 
 
 def render_file(files: Files, width: int) -> Content:
-    """What is told of the selected file below the list: its whole path, its answer, and where it drifts.
-
-    A click on a count opens the review of what it counts.
-    """
+    """Render the selected file's full path, status and drift. Clicking a count opens a filtered review."""
     session = files.sessions[files.current]
     path = plain(str(files.current), "bold")
     if session.placeholder is not None:
@@ -195,23 +188,23 @@ def render_file(files: Files, width: int) -> Content:
     if session.review is None:
         return lines(*hanging(Content(""), path, width), Content("It has not been read yet"))
     status = status_of(session, running=files.progress.running)
-    answer = Content.styled(status.label, f"bold {ANSWERS[status].style}".strip())
-    told = [
+    status_label = Content.styled(status.label, f"bold {ANSWERS[status].style}".strip())
+    counts = [
         _clickable(count.text, count.look.style, {FILTERS: count.filter} if count.filter else {}, chosen=False)
         for count in counts_of(session.review)
     ]
-    rows = [*hanging(Content(""), path, width), *_wrapped([answer, *told], width)]
+    rows = [*hanging(Content(""), path, width), *_wrapped([status_label, *counts], width)]
     if session.stale:
         rows += sentence(Look("!", Hue.OPEN), STALE, width)
     drifts = files.drifts_of(session)
-    both = files.both_of(session)
-    if both:
-        rows += heading(f"Under both registries: {counted(len(both), 'provider')}", width)
-    for each in both[:_MOST]:
-        rows += sentence(DRIFT, both_head(each), width)
-        rows += [line for told in both_lines(each) for line in hanging(Content("  "), plain(told, QUIET), width)]
-    if len(both) > _MOST:
-        rows.append(Content(f"… and {counted(len(both) - _MOST, 'provider')} more"))
+    duplicates = files.both_of(session)
+    if duplicates:
+        rows += heading(f"Under both registries: {counted(len(duplicates), 'provider')}", width)
+    for duplicate in duplicates[:_MOST]:
+        rows += sentence(DRIFT, both_head(duplicate), width)
+        rows += [line for text in both_lines(duplicate) for line in hanging(Content("  "), plain(text, QUIET), width)]
+    if len(duplicates) > _MOST:
+        rows.append(Content(f"… and {counted(len(duplicates) - _MOST, 'provider')} more"))
     if drifts:
         rows += heading(f"Locked differently elsewhere: {counted(len(drifts), 'provider')}", width)
     for drift in drifts[:_MOST]:
@@ -222,42 +215,42 @@ def render_file(files: Files, width: int) -> Content:
 
 
 def render_drift(drift: Drift, path: str, width: int) -> Iterator[Content]:
-    """How other files lock a provider that this one locks, a sentence for each way."""
-    here = drift.form_in(path)
-    if here is None:
+    """Render how other files lock this provider, one line per variant."""
+    current = drift.form_in(path)
+    if current is None:
         return
-    words = " and ".join(DRIFT_WORDS[kind] for kind in here.kinds)
-    unlike = f", unlike most files: {words}" if here.stands_out else ""
+    differences = " and ".join(DRIFT_WORDS[kind] for kind in current.kinds)
+    suffix = f", unlike most files: {differences}" if current.stands_out else ""
     yield from sentence(
-        DRIFT if here.stands_out else USUAL, f"{drift.address} is locked here at {here.version}{unlike}", width
+        DRIFT if current.stands_out else USUAL, f"{drift.address} is locked here at {current.version}{suffix}", width
     )
-    others = [form for form in drift.forms if form is not here]
-    for form in others[:_MOST]:
-        yield from hanging(Content("  "), plain(_other_way(form, here), QUIET), width)
+    others = [variant for variant in drift.forms if variant is not current]
+    for variant in others[:_MOST]:
+        yield from hanging(Content("  "), plain(_other_way(variant, current), QUIET), width)
     if len(others) > _MOST:
         yield Content.styled(f"  and in {counted(len(others) - _MOST, 'other way')}", QUIET)
 
 
 def _other_way(form: DriftForm, here: DriftForm) -> str:
-    where = f"{counted(len(form.paths), 'other file')}: {_named(form.paths)}"
+    locations = f"{counted(len(form.paths), 'other file')}: {_named(form.paths)}"
     if form.version != here.version:
-        return f"{form.version} in {where}"
-    more, fewer = form.hashes - here.hashes, here.hashes - form.hashes
+        return f"{form.version} in {locations}"
+    extra, missing = form.hashes - here.hashes, here.hashes - form.hashes
     parts = []
-    if more:
-        parts.append(f"with {counted(len(more), 'hash', 'hashes')} that this file lacks ({_hashes(more)})")
-    if fewer:
-        parts.append(f"without {counted(len(fewer), 'hash', 'hashes')} that this file has ({_hashes(fewer)})")
-    return f"the same version {' and '.join(parts)} in {where}"
+    if extra:
+        parts.append(f"with {counted(len(extra), 'hash', 'hashes')} that this file lacks ({_hashes(extra)})")
+    if missing:
+        parts.append(f"without {counted(len(missing), 'hash', 'hashes')} that this file has ({_hashes(missing)})")
+    return f"the same version {' and '.join(parts)} in {locations}"
 
 
 def _named(texts: Iterable[str]) -> str:
-    few = list(texts)
-    more = f" and {len(few) - _FEW} more" if len(few) > _FEW else ""
-    return ", ".join(shown_path(Path(each)) for each in few[:_FEW]) + more
+    paths = list(texts)
+    suffix = f" and {len(paths) - _FEW} more" if len(paths) > _FEW else ""
+    return ", ".join(shown_path(Path(path)) for path in paths[:_FEW]) + suffix
 
 
 def _hashes(hashes: Iterable[Hash]) -> str:
     texts = sorted(hash_.text for hash_ in hashes)
-    more = f" and {len(texts) - _FEW} more" if len(texts) > _FEW else ""
-    return ", ".join(f"{text[:15]}…" if cells(text) > 16 else text for text in texts[:_FEW]) + more
+    suffix = f" and {len(texts) - _FEW} more" if len(texts) > _FEW else ""
+    return ", ".join(f"{text[:15]}…" if cells(text) > 16 else text for text in texts[:_FEW]) + suffix

@@ -1,6 +1,6 @@
-"""Every word that can be on a screen, with what it means: for the help. Pure.
+"""Definitions of the terms used in the TUI, for the help screen.
 
-Words of enums stand here by the enum's member, so that a word that is new and has no meaning is found by a test.
+Tables are keyed by enum member so that a test can detect missing definitions.
 """
 
 from __future__ import annotations
@@ -164,7 +164,7 @@ SIGNS: Final[Words] = (
 
 
 def sections() -> Iterator[tuple[str, Words]]:
-    """All words but the verdicts, which have a look of their own, by subject."""
+    """Yield each section's title and definitions. Verdicts are excluded because they are styled separately."""
     yield "Columns", _with_keys(COLUMNS)
     yield "Filter", (("/", f"{EXAMPLES}, {MORE_EXAMPLES}; words of different kinds must all hold, ! turns one round"),)
     yield "Signs", SIGNS
@@ -176,14 +176,14 @@ def sections() -> Iterator[tuple[str, Words]]:
     yield "Where a client would install", _words(COVERAGE)
     yield "Modules", (*_words(PINNING), *_words(INSTALLED))
     for subject, table in SUBJECTS.items():
-        yield f"Problems: {subject}", tuple((each.name, each.sense) for each in table.values())
+        yield f"Problems: {subject}", tuple((description.name, description.sense) for description in table.values())
 
 
 def _with_keys(words: Words) -> Words:
-    return tuple((word, with_keys(meaning)) for word, meaning in words)
+    return tuple((term, with_keys(definition)) for term, definition in words)
 
 
 def _words(table: Mapping[_Word, str]) -> Words:
     return tuple(
-        (word.label if isinstance(word, LabelledEnum) else str(word), meaning) for word, meaning in table.items()
+        (term.label if isinstance(term, LabelledEnum) else str(term), definition) for term, definition in table.items()
     )

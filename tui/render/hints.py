@@ -46,13 +46,13 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "resolving back": ("resolving.close", "escape,q"),
     }
 )
-"""What a phrase calls each key: the name of its action in a keymap, and the key that it has without one."""
+"""The binding ID and default key for each placeholder."""
 _ARROWS: Final = frozenset({"left", "right", "up", "down"})
 _NAMES: Final = MappingProxyType({"enter": "enter"})
-"""Keys that a sentence calls by another name than the key line."""
+"""Keys that are spelled differently in messages than in the footer."""
 _NAMED: Final = re.compile(f"⟨({'|'.join(KEYS)})⟩")
 _keymap: Final[ContextVar[Mapping[str, str]]] = ContextVar("keymap", default=MappingProxyType({}))
-"""The keys of the app that is being drawn, where a person chose others."""
+"""The user's key overrides for the running app."""
 
 
 def on_screen(text: str) -> str:
@@ -69,19 +69,19 @@ def on_screen(text: str) -> str:
 
 
 def use_keys(keymap: Mapping[str, str]) -> None:
-    """Name the keys that a person chose, from now on and in everything that is begun from here."""
+    """Set the keymap for the current context and any tasks started from it."""
     _keymap.set(keymap)
 
 
 def with_keys(sentence: str) -> str:
-    """A sentence of our own in which keys stand as ⟨ask again⟩, with the keys that do it now."""
+    """Replace placeholders such as ⟨undo⟩ with the configured keys. The template must be trusted text."""
     return _NAMED.sub(_key, sentence)
 
 
 def _key(named: re.Match[str]) -> str:
-    action, usual = KEYS[named[1]]
-    keys = [each.strip() for each in _keymap.get().get(action, usual).split(",")]
-    # An arrow is a sign for advice here, so that a letter beside it says more.
-    chosen = next((each for each in keys if each not in _ARROWS), keys[0])
-    before, plus, key = chosen.rpartition("+") if chosen != "+" else ("", "", chosen)
-    return f"{before}{plus}".replace("ctrl+", "^") + _NAMES.get(key, format_key(key))
+    action, default = KEYS[named[1]]
+    keys = [candidate.strip() for candidate in _keymap.get().get(action, default).split(",")]
+    # Prefer a letter, because an arrow could be mistaken for the hint glyph.
+    preferred = next((candidate for candidate in keys if candidate not in _ARROWS), keys[0])
+    modifiers, plus, key = preferred.rpartition("+") if preferred != "+" else ("", "", preferred)
+    return f"{modifiers}{plus}".replace("ctrl+", "^") + _NAMES.get(key, format_key(key))

@@ -1,4 +1,4 @@
-"""Addresses of the web that stand behind what is selected, and text that a terminal makes a link of. Pure."""
+"""Collect the URLs related to a hash or provider and render terminal hyperlinks."""
 
 from __future__ import annotations
 
@@ -17,18 +17,18 @@ from lockwarden.tui.render.text import plain
 
 
 def linked(value: str) -> Content:
-    """The value as text; a link to itself where it is an address that may be followed just as it is written."""
-    told = plain(value)
-    return told.stylize(Style(link=value)) if web_link(value) and told.plain == value else told
+    """Render the value, as a hyperlink if it is a web URL that needs no escaping."""
+    content = plain(value)
+    return content.stylize(Style(link=value)) if web_link(value) and content.plain == value else content
 
 
 def links_of(provider: ProviderReview, row: HashRow | None) -> tuple[tuple[str, str], ...]:
-    """What can be opened of a hash, or of a provider as a whole: each address once, with what it is."""
-    found: dict[str, str] = {}
-    for what, address in _all(provider, row):
-        if web_link(address):
-            found.setdefault(address, what)
-    return tuple((what, address) for address, what in found.items())
+    """Return unique (label, URL) pairs for a hash, or for the provider if `row` is None."""
+    labels: dict[str, str] = {}
+    for label, url in _all(provider, row):
+        if web_link(url):
+            labels.setdefault(url, label)
+    return tuple((label, url) for url, label in labels.items())
 
 
 def _all(provider: ProviderReview, row: HashRow | None) -> Iterator[tuple[str, str]]:
@@ -39,13 +39,15 @@ def _all(provider: ProviderReview, row: HashRow | None) -> Iterator[tuple[str, s
             yield "signature", observation.signature.found_at
         else:
             yield observation.document.name, observation.document.url
-    for answer in () if provider.audit is None else provider.audit.source_answers:
-        if row is not None and row.verdict is Verdict.DISOWNED:  # by the lists that it is not in
-            yield from ((document.name, document.url) for listed in answer.lists for document in listed.documents)
+    for result in () if provider.audit is None else provider.audit.source_answers:
+        if row is not None and row.verdict is Verdict.DISOWNED:  # Link to the lists that lack the hash.
+            yield from (
+                (document.name, document.url) for checksum_list in result.lists for document in checksum_list.documents
+            )
         if row is None:
-            yield from ((signature.document.name, signature.document.url) for signature in answer.signatures)
-        for facts in answer.packages:
-            if row is not None and (facts.platform in row.platforms or row.hash in facts.hashes):
-                yield f"package for {facts.platform}", facts.location
-        if answer.source.kind is SourceKind.NETWORK_MIRROR:
-            yield answer.source.kind.label, answer.source.location
+            yield from ((signature.document.name, signature.document.url) for signature in result.signatures)
+        for package in result.packages:
+            if row is not None and (package.platform in row.platforms or row.hash in package.hashes):
+                yield f"package for {package.platform}", package.location
+        if result.source.kind is SourceKind.NETWORK_MIRROR:
+            yield result.source.kind.label, result.source.location

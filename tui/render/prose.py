@@ -1,4 +1,4 @@
-"""Lines of prose for a given width: sentences with a glyph that hang, fields with a label, headings."""
+"""Wrap messages, labelled fields and headings to a given width."""
 
 from __future__ import annotations
 
@@ -19,62 +19,62 @@ _WORD: Final = re.compile(" *[^ ]+ *")
 
 
 def hanging(prefix: Content, body: Content, width: int) -> Iterator[Content]:
-    """The body wrapped behind its prefix, further lines below the first."""
-    blank = Content(" " * prefix.cell_length)
+    """Wrap `body` after `prefix` with a hanging indent."""
+    indent = Content(" " * prefix.cell_length)
     for number, line in enumerate(_wrapped(body, max(1, width - prefix.cell_length))):
-        yield (blank if number else prefix) + line
+        yield (indent if number else prefix) + line
 
 
 def _wrapped(body: Content, width: int) -> Iterator[Content]:
-    """Wrap at blanks, and inside of words that are longer than a line."""
+    """Wrap at spaces, splitting words that are longer than a line."""
     if body.cell_length <= width and "\n" not in body.plain and "\t" not in body.plain:
         yield body.rstrip()
         return
-    if (quick := _wrapped_alike(body, width)) is not None:
-        yield from quick
+    if (simple_lines := _wrapped_alike(body, width)) is not None:
+        yield from simple_lines
         return
     for line in body.wrap(width):
-        shown = line.rstrip()
-        if shown.cell_length <= width:
-            yield shown
+        stripped = line.rstrip()
+        if stripped.cell_length <= width:
+            yield stripped
         else:
-            yield from shown.fold(width)
+            yield from stripped.fold(width)
 
 
 def _wrapped_alike(body: Content, width: int) -> list[Content] | None:
-    """The same where every character takes one cell and looks like the others: the help has hundreds of such sentences.
+    """Quickly wrap uniformly styled text of single-cell characters. The help screen has hundreds of such texts.
 
-    None for any other text, and for words that are longer than a line.
+    Return None for any other text, or if a word is longer than a line.
     """
     text, spans = body.plain, body.spans
     if _OF_ONE_CELL.fullmatch(text) is None or any((span.start, span.end) != (0, len(text)) for span in spans):
         return None
-    rows, begin, filled = [], 0, 0
+    rows, start, filled = [], 0, 0
     for word in _WORD.finditer(text):
         length = len(word[0].rstrip())
         if length > width:
             return None
         if filled + length > width:
-            rows.append(text[begin : word.start()].rstrip())
-            begin, filled = word.start(), 0
+            rows.append(text[start : word.start()].rstrip())
+            start, filled = word.start(), 0
         filled += len(word[0])
-    rows.append(text[begin:].rstrip())
+    rows.append(text[start:].rstrip())
     return [Content(row, [Span(0, len(row), span.style) for span in spans], strip_control_codes=False) for row in rows]
 
 
 def sentence(look: Look, text: str, width: int, style: str = "") -> Iterator[Content]:
-    """A sentence from anywhere behind its glyph."""
+    """Render a possibly untrusted message after its glyph."""
     yield from hanging(glyph(look) + Content(" "), plain(on_screen(text), style), width)
 
 
 def advice(text: str, width: int, *, prefix: str = "  → ") -> Iterator[Content]:
-    """What to do, below what it is about; nothing where there is nothing to do."""
+    """Render an indented hint, or nothing if it is empty."""
     if text:
         yield from hanging(Content(prefix), plain(on_screen(text), QUIET), width)
 
 
 def evidence(texts: tuple[str, ...], width: int, *, whole: bool) -> Iterator[Content]:
-    """What stands behind a sentence, below it: whole, or one line each."""
+    """Render supporting details, either wrapped or truncated to one line each."""
     for text in texts:
         if whole:
             yield from hanging(Content("  "), plain(text, QUIET), width)
@@ -83,13 +83,13 @@ def evidence(texts: tuple[str, ...], width: int, *, whole: bool) -> Iterator[Con
 
 
 def heading(text: str, width: int) -> Iterator[Content]:
-    """A heading of our own words, with a line of air above it."""
+    """Render a heading after a blank line. The text must be trusted."""
     yield Content("")
     yield from hanging(Content(""), Content.styled(text, "bold $text-primary"), width)
 
 
 def labelled(name: str, value: Content | str, width: int) -> Iterator[Content]:
-    """A field: our own name for it, and a value from anywhere; below each other where there is little room."""
+    """Render a trusted label and an untrusted value, stacked if the screen is narrow."""
     body = plain(value) if isinstance(value, str) else value
     if width < 2 * _LABEL:
         yield from hanging(Content(""), Content.styled(name, QUIET), width)

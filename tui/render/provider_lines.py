@@ -1,4 +1,4 @@
-"""What was found for a provider, in a few words, the loudest first: for the list of providers. Pure."""
+"""Summarize a provider's findings for the provider list, most severe first."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _SILENT = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
 def of_provider(provider: ProviderReview) -> Look:
-    """The look of the worst that was found for a provider."""
+    """Return the indicator of the provider's most severe result."""
     if provider.objected:
         return VERDICTS[Verdict.DISOWNED]
     if provider.waiting:
@@ -36,49 +36,49 @@ def of_provider(provider: ProviderReview) -> Look:
 
 
 def describe_findings(provider: ProviderReview, sides: Sequence[BaseSide] = (), *, width: int = 0) -> str:
-    """What was found, and what changed against the base; as much of it as fits into `width` cells, if that is given.
+    """Summarize findings and changes since the base revision, within `width` cells if given.
 
-    A part that does not fit is left out whole, with an ellipsis in its place; the first one always stays.
+    Parts that do not fit are replaced with an ellipsis. The first part is always included.
     """
     parts = list(_parts(provider, sides)) or ["no hash"]
     if not width:
         return ", ".join(parts)
-    shown = parts[0]
-    for place, part in enumerate(parts[1:], 1):
-        more = "" if place + 1 == len(parts) else ", …"
-        if cells(f"{shown}, {part}{more}") > width:
-            return f"{shown}, …" if cells(f"{shown}, …") <= width else shown
-        shown = f"{shown}, {part}"
-    return shown
+    text = parts[0]
+    for index, part in enumerate(parts[1:], 1):
+        ellipsis = "" if index + 1 == len(parts) else ", …"
+        if cells(f"{text}, {part}{ellipsis}") > width:
+            return f"{text}, …" if cells(f"{text}, …") <= width else text
+        text = f"{text}, {part}"
+    return text
 
 
 def _parts(provider: ProviderReview, sides: Sequence[BaseSide]) -> Iterator[str]:
-    """From the alarm over findings and what stayed open to what is merely different."""
+    """Yield alarms, findings, unchecked results and changes, in that order."""
     counts, approved = provider.counts, provider.approved
     errors = [problem.code for problem in provider.problems if problem.severity is Severity.ERROR]
-    loud = [code for code in errors if code in ALARMS or code in CHANGE_CODES]
-    found = [*_names(loud)]
+    severe = [code for code in errors if code in ALARMS or code in CHANGE_CODES]
+    findings = [*_names(severe)]
     if disowned := counts.get(Verdict.DISOWNED, 0):
-        found.append(f"{disowned} {Verdict.DISOWNED}")
+        findings.append(f"{disowned} {Verdict.DISOWNED}")
     if unexplained := counts.get(Verdict.UNEXPLAINED, 0) - approved:
-        found.append(f"{unexplained} {Verdict.UNEXPLAINED}")
-    found += _names(code for code in errors if code not in loud)
-    yield from found
+        findings.append(f"{unexplained} {Verdict.UNEXPLAINED}")
+    findings += _names(code for code in errors if code not in severe)
+    yield from findings
     if earlier := _earlier(provider, sides):
         yield f"was {earlier}"
     yield from _changes(provider, Severity.WARNING)
-    rest = [f"{approved} approved"] if approved else []
-    rest += [f"{counts[verdict]} {verdict}" for verdict in (Verdict.UNCHECKED,) if counts.get(verdict)]
+    other_parts = [f"{approved} approved"] if approved else []
+    other_parts += [f"{counts[verdict]} {verdict}" for verdict in (Verdict.UNCHECKED,) if counts.get(verdict)]
     if provider.audit is not None:
-        rest += [
+        other_parts += [
             f"{result.source.id}: {result.outcome.label}"
             for result in provider.audit.source_answers
             if result.outcome in _SILENT
         ]
-    rest += [f"{counts[verdict]} {verdict}" for verdict in (Verdict.NEW,) if counts.get(verdict)]
-    yield from rest
+    other_parts += [f"{counts[verdict]} {verdict}" for verdict in (Verdict.NEW,) if counts.get(verdict)]
+    yield from other_parts
     yield from _changes(provider, Severity.NOTE)
-    if not found and not rest and counts.get(Verdict.CONFIRMED):
+    if not findings and not other_parts and counts.get(Verdict.CONFIRMED):
         yield f"{counts[Verdict.CONFIRMED]} {Verdict.CONFIRMED}"
 
 
@@ -87,13 +87,13 @@ def _names(codes: Iterable[ProblemCode]) -> list[str]:
 
 
 def _changes(provider: ProviderReview, severity: Severity) -> list[str]:
-    """The classes of the changes of one severity; that the version differs is said by the earlier one."""
+    """Name the changes of one severity. Upgrades are omitted because the previous version is already shown."""
     kinds = [change.kind for change in provider.changes if change.severity is severity]
     return _names(kind.code for kind in kinds if kind is not ChangeKind.UPGRADE)
 
 
 def _earlier(provider: ProviderReview, sides: Sequence[BaseSide]) -> str:
-    """The versions that the base has instead, where that is a change."""
+    """Return the base revision's versions, or an empty string if the version did not change."""
     if not any(change.kind in _VERSIONS for change in provider.changes):
         return ""
     entries = (side.before(provider.address) for side in sides)

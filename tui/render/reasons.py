@@ -1,4 +1,4 @@
-"""Why a verdict stands as it does, and what is known of a provider: short, in sentences, for the why-pane."""
+"""Render the reasons for a verdict, and provider information, in the reason pane."""
 
 from __future__ import annotations
 
@@ -30,19 +30,19 @@ from lockwarden.tui.state.progress import ProviderProgress
 
 
 def provider_name(address: ProviderAddress) -> str:
-    """The address for people, with the host's other form where it has one, so that look-alike letters show."""
-    both = f" ({address.hostname.ascii})" if address.hostname.international else ""
-    return f"{address.short}{both}"
+    """Return the short address, adding the ASCII form of an internationalized host to expose look-alike letters."""
+    ascii_suffix = f" ({address.hostname.ascii})" if address.hostname.international else ""
+    return f"{address.short}{ascii_suffix}"
 
 
 def place_of(row: HashRow) -> str:
-    """Where a hash stands in the lock file, and how it came or went."""
-    place = "not in the lock file" if row.line is None else f"line {row.line}"
-    return place if row.moved is None else f"{place}, {row.moved} in this change"
+    """Describe a hash's line in the lock file and whether it was added or removed."""
+    location = "not in the lock file" if row.line is None else f"line {row.line}"
+    return location if row.moved is None else f"{location}, {row.moved} in this change"
 
 
 class Remark(Struct, frozen=True, kw_only=True):
-    """Something about the lock file as a whole."""
+    """A message about the lock file as a whole."""
 
     look: Look
     text: str
@@ -50,42 +50,40 @@ class Remark(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, told: Problem | Diagnostic) -> Remark:
-        """What is known of the file, its policy, its approvals or its base."""
         text, hint = (told.message, told.hint) if isinstance(told, Problem) else (str(told), "")
         return cls(look=SEVERITIES[told.severity], text=text, hint=hint)
 
 
 def about_the_file(review: Review) -> tuple[Remark, ...]:
-    """Everything that no provider is to blame for: what changed around the lock file, what is gone from it, what is odd
-    about it although the clients read it."""
-    gone = (
+    """Return file-level problems and warnings, removed providers and the review context."""
+    removed = (
         Remark(look=REMOVED, text=f"{provider_name(entry.address)} {entry.version} is not locked any more")
         for entry in review.removed
     )
-    held = Remark(look=SEVERITIES[Severity.NOTE], text=f"held against: {standards_line(review.standards)}")
-    return (*_remarks([*review.problems, *review.lock_file.warnings]), *gone, held)
+    context_note = Remark(look=SEVERITIES[Severity.NOTE], text=f"held against: {standards_line(review.standards)}")
+    return (*_remarks([*review.problems, *review.lock_file.warnings]), *removed, context_note)
 
 
 def about_the_configuration(used: UsedConfiguration | None, notes: Iterable[str]) -> tuple[Remark, ...]:
-    """The CLI configuration that says who is asked, and what of it does not count."""
-    look = SEVERITIES[Severity.NOTE]
-    by = () if used is None else (Remark(look=look, text=configuration_line(used)),)
-    return (*by, *(Remark(look=look, text=note) for note in notes))
+    """Describe the CLI configuration in use and any parts that were ignored."""
+    indicator = SEVERITIES[Severity.NOTE]
+    source_notes = () if used is None else (Remark(look=indicator, text=configuration_line(used)),)
+    return (*source_notes, *(Remark(look=indicator, text=note) for note in notes))
 
 
 def above_all(review: Review) -> tuple[Remark, ...]:
-    """What of it has to be seen whatever provider is selected, the loudest first."""
-    odd = (warning for warning in review.lock_file.warnings if warning.severity is not Severity.NOTE)
-    return _remarks([*review.problems, *odd])
+    """Return the notes to show regardless of the selected provider, most severe first."""
+    warnings = (warning for warning in review.lock_file.warnings if warning.severity is not Severity.NOTE)
+    return _remarks([*review.problems, *warnings])
 
 
 def _remarks(told: Iterable[Problem | Diagnostic]) -> tuple[Remark, ...]:
     order = list(Severity)
-    return tuple(Remark.of(each) for each in sorted(told, key=lambda each: order.index(each.severity)))
+    return tuple(Remark.of(problem) for problem in sorted(told, key=lambda problem: order.index(problem.severity)))
 
 
 def why_hash(provider: ProviderReview, row: HashRow, width: int) -> Content:
-    """The verdict's reasons, the deciding ones first, each with its evidence on a line; then how it was reached."""
+    """Render a verdict's reasons, decisive ones first, followed by any OCI chains."""
     return lines(*_why_hash(provider, row, width))
 
 
@@ -98,17 +96,17 @@ def _why_hash(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Co
 
 
 def chains(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
-    """The way to the package in each OCI registry: one sentence, a step on a line."""
-    for answer, chain in chains_to(audit, row.hash):
+    """Render the steps from each OCI registry to the package."""
+    for result, chain in chains_to(audit, row.hash):
         yield from sentence(
-            TONES[Tone.NOTE], f"{answer.source.id} leads to the {chain.platform} package in these steps", width
+            TONES[Tone.NOTE], f"{result.source.id} leads to the {chain.platform} package in these steps", width
         )
-        steps = tuple(f"{name} {value}" for name, value in steps_of(answer, chain))
+        steps = tuple(f"{name} {value}" for name, value in steps_of(result, chain))
         yield from evidence(steps, width, whole=False)
 
 
 def reasons(row: HashRow, width: int, *, whole: bool) -> Iterator[Content]:
-    """Every reason of the row behind the glyph of its tone."""
+    """Render each of the row's reasons with its evidence."""
     for reason in row.reasons:
         yield from sentence(TONES[reason.tone], reason.text, width)
         yield from evidence(reason.evidence, width, whole=whole)
@@ -122,7 +120,7 @@ def why_provider(
     *,
     standards: Standards = NO_STANDARDS,
 ) -> Content:
-    """What is known of a provider beyond its hashes: problems, keys, sources, and remarks about the lock file."""
+    """Render a provider's problems, sources and keys, followed by notes about the lock file."""
     return lines(*_why_provider(provider, progress, about_file, width, standards))
 
 
@@ -144,7 +142,6 @@ def _why_provider(
 
 
 def entry_line(provider: ProviderReview) -> Content:
-    """The entry of the lock file in one line."""
     entry = provider.entry
     return spaced(
         plain(f"{provider_name(entry.address)} {entry.version}", "bold"),
@@ -154,49 +151,46 @@ def entry_line(provider: ProviderReview) -> Content:
 
 
 def problems(provider: ProviderReview, width: int) -> Iterator[Content]:
-    """Every problem of the provider with what to do about it."""
     for problem in provider.problems:
         yield from sentence(SEVERITIES[problem.severity], problem.message, width)
         yield from advice(problem.hint, width, prefix="  ")
 
 
 def sources(provider: ProviderReview, width: int) -> Iterator[Content]:
-    """What each source said, in a line."""
-    for answer in () if provider.audit is None else provider.audit.source_answers:
-        look, word = of_answer(provider, answer)
-        told = ": ".join(part for part in (answer.source.id, word or "answered", answer.detail) if part)
-        yield from sentence(look, told, width)
+    for result in () if provider.audit is None else provider.audit.source_answers:
+        indicator, label = of_answer(provider, result)
+        text = ": ".join(part for part in (result.source.id, label or "answered", result.detail) if part)
+        yield from sentence(indicator, text, width)
 
 
 def keys(audit: Audit, width: int, policy: Policy) -> Iterator[Content]:
-    """Every key that a source offered, with what it signed and what the policy says of it."""
-    for key, told in keys_offered(audit):
+    """Render each published key with its signatures and trust status."""
+    for key, status in keys_offered(audit):
         body = spaced(
             plain(fingerprint_groups(key.fingerprint)),
             plain(", ".join(key.user_ids[:1]) or "no user ID"),
-            plain(told, QUIET),
+            plain(status, QUIET),
             plain(trust_in_words(key_trust(policy, audit.address, key.fingerprint))),
         )
         yield from hanging(Content.assemble((KEYS[key.state].glyph, KEYS[key.state].style), " "), body, width)
 
 
 def keys_offered(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
-    """Every offered key once, and what the signatures say about it."""
-    said: dict[str, list[str]] = {}
-    for answer in audit.source_answers:
-        for signature in answer.signatures:
-            for judgement in signature.judgements:
-                if judgement.fingerprint:
-                    told = f"{signature.document.name}: {judgement.state.label}"
-                    said.setdefault(judgement.fingerprint, []).append(told)
-    seen = {key.fingerprint: key for answer in audit.source_answers for key in answer.keys}
-    for fingerprint, key in seen.items():
-        signed = dict.fromkeys(said.get(fingerprint, ["offered, signed nothing here"]))
+    """Yield each published key once, with a summary of its signatures."""
+    states: dict[str, list[str]] = {}
+    for result in audit.source_answers:
+        for signature in result.signatures:
+            for evaluation in signature.judgements:
+                if evaluation.fingerprint:
+                    text = f"{signature.document.name}: {evaluation.state.label}"
+                    states.setdefault(evaluation.fingerprint, []).append(text)
+    by_fingerprint = {key.fingerprint: key for result in audit.source_answers for key in result.keys}
+    for fingerprint, key in by_fingerprint.items():
+        signed = dict.fromkeys(states.get(fingerprint, ["offered, signed nothing here"]))
         yield key, ", ".join([f"{key.state.label} key", *signed])
 
 
 def remarks(about_file: Iterable[Remark], width: int) -> Iterator[Content]:
-    """What no provider is to blame for, with what to do about it."""
-    for remark in about_file:
-        yield from sentence(remark.look, remark.text, width)
-        yield from advice(remark.hint, width, prefix="  ")
+    for note in about_file:
+        yield from sentence(note.look, note.text, width)
+        yield from advice(note.hint, width, prefix="  ")

@@ -1,4 +1,4 @@
-"""The few words around the panes of the review: what stands above them, and what it is compared with. Pure."""
+"""Render the review screen's banner, subtitle, base label and placeholders."""
 
 from __future__ import annotations
 
@@ -20,7 +20,6 @@ from lockwarden.tui.state.session import Session
 
 _COMMIT = re.compile("[0-9a-f]{40}|[0-9a-f]{64}")
 _DIGITS = 12
-"""Of a commit ID that nobody typed, as many are shown."""
 
 
 _LOOKS: Final = MappingProxyType(
@@ -33,7 +32,7 @@ _LOOKS: Final = MappingProxyType(
 
 
 def subtitle(marked: int, shown: int, total: int) -> str:
-    """Below the hashes: how many are marked, else how many of them are shown, where not all are."""
+    """Return the number of marked hashes, or the number shown if some are hidden."""
     if marked:
         return f"{marked} marked"
     return f"{shown} of {total} shown" if shown != total else ""
@@ -45,10 +44,10 @@ STALE = (
 
 
 def banner(now: Session) -> Content:
-    """What stands above everything else for as long as it is true."""
+    """Render the persistent warnings above the panes."""
     stale = (plain(f"! {with_keys(STALE)}", "$text-warning"),) if now.stale else ()
-    told = _banner(now)
-    return lines(*stale, *((told,) if told else ()))
+    notice = _banner(now)
+    return lines(*stale, *((notice,) if notice else ()))
 
 
 def _banner(now: Session) -> Content:
@@ -58,20 +57,20 @@ def _banner(now: Session) -> Content:
         return plain(with_keys("! The audit was cancelled; what is known stays. ⟨ask again⟩ asks again"))
     if now.review is None:
         return Content("")
-    told = above_all(now.review)
-    if not told:
+    notes = above_all(now.review)
+    if not notes:
         return Content("")
-    more = f" (and {len(told) - 1} more, i tells all)" if len(told) > 1 else ""
-    first = plain(f"{told[0].look.glyph} {on_screen(told[0].text)}{more}", told[0].look.style)
+    suffix = f" (and {len(notes) - 1} more, i tells all)" if len(notes) > 1 else ""
+    first = plain(f"{notes[0].look.glyph} {on_screen(notes[0].text)}{suffix}", notes[0].look.style)
     return (
-        lines(first, plain(f"  {on_screen(told[0].hint)}", "$text-muted"))
-        if told[0].look.hue is styles.Hue.BAD
+        lines(first, plain(f"  {on_screen(notes[0].hint)}", "$text-muted"))
+        if notes[0].look.hue is styles.Hue.BAD
         else first
     )
 
 
 def against(now: Session) -> str:
-    """What the lock file is compared with: the revision, or both sides of a merge. A whole commit ID is cut."""
+    """Name the base revision, or both sides of a merge, abbreviating full commit IDs."""
     sides = () if now.review is None else now.review.standards.sides
     names = [side.name for side in sides] or [now.base]
     return " and ".join(name[:_DIGITS] if _COMMIT.fullmatch(name) else name for name in names)
@@ -79,19 +78,19 @@ def against(now: Session) -> str:
 
 def _again(now: Session) -> str:
     hint = "" if now.failure is None else now.failure.hint
-    again = with_keys("⟨ask again⟩ asks again")
-    return f"  {on_screen(hint)}; {again}" if hint else f"  {again}"
+    retry = with_keys("⟨ask again⟩ asks again")
+    return f"  {on_screen(hint)}; {retry}" if hint else f"  {retry}"
 
 
 def render_placeholder(placeholder: Placeholder, width: int) -> Content:
-    """The title, every detail with its hint, and the keys that help."""
-    look = _LOOKS[placeholder.kind]
-    rows = [*sentence(look, placeholder.title, width, style=f"bold {look.style}".strip())]
+    """Render a placeholder's title, messages, hints and keys."""
+    indicator = _LOOKS[placeholder.kind]
+    rows = [*sentence(indicator, placeholder.title, width, style=f"bold {indicator.style}".strip())]
     for text, hint in placeholder.rows:
         rows += [Content(""), *hanging(Content("  "), plain(on_screen(text)), width)]
         rows += advice(hint, width)
     if placeholder.keys:
         rows.append(Content(""))
-    for key, does in placeholder.keys:
-        rows += hanging(Content.styled(f"  {with_keys(key):<6} ", "bold $text-accent"), Content(does), width)
+    for key, description in placeholder.keys:
+        rows += hanging(Content.styled(f"  {with_keys(key):<6} ", "bold $text-accent"), Content(description), width)
     return lines(*rows)

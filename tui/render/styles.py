@@ -1,7 +1,6 @@
-"""How things look: the glyph, the word and the style of every verdict, tone, outcome and answer.
+"""Glyphs, labels and styles for verdicts, reasons, outcomes and statuses.
 
-Styles name theme variables, never colours. A glyph never stands without its word, since colour and shape alone reach
-not everybody.
+Styles use theme variables rather than literal colours. For accessibility, a glyph is always paired with a label.
 """
 
 from __future__ import annotations
@@ -25,11 +24,11 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyState
 
 DASH: Final = "\N{EN DASH}"
-"""Stands for nothing in a table."""
+"""An empty table cell."""
 
 
 class Hue(StrEnum):
-    """The few meanings that a colour may have."""
+    """The meaning of a colour."""
 
     BAD = "error"
     OPEN = "warning"
@@ -52,14 +51,13 @@ STYLES: Final = MappingProxyType(
 
 
 class Look(Struct, frozen=True):
-    """A glyph and what its colour means."""
+    """A glyph and its colour."""
 
     glyph: str
     hue: Hue
 
     @property
     def style(self) -> str:
-        """The style in theme variables."""
         return STYLES[self.hue]
 
 
@@ -74,7 +72,7 @@ VERDICTS: Final = MappingProxyType(
     }
 )
 UNWRITTEN: Final = Look("●", Hue.NEW)
-"""Decisions that are not in the lock file yet."""
+"""Unsaved decisions."""
 TONES: Final = MappingProxyType(
     {
         Tone.FOR: Look("✓", Hue.GOOD),
@@ -120,21 +118,21 @@ ANSWERS: Final = MappingProxyType(
     }
 )
 APPROVED: Final = Look("✓", Hue.PLAIN)
-"""Of a finding that a record accepts: nobody vouches for it, and nobody objects any more."""
+"""An approved finding: still unverified, but no longer blocking."""
 REMOVED: Final = Look("\N{MINUS SIGN}", Hue.QUIET)
 
 
 def of_answer(provider: ProviderReview, answer: SourceAnswer) -> tuple[Look, str]:
-    """The look of a source's answer, and the word that goes with it, empty for a plain answer."""
+    """Return the indicator and label of a source's result. The label is empty on success."""
     if answer.outcome is Outcome.ANSWERED:
-        own = (problem for problem in provider.problems if problem.source == answer.source.id)
-        worst = next((problem for problem in own if problem.severity is Severity.ERROR), None)
+        source_problems = (problem for problem in provider.problems if problem.source == answer.source.id)
+        worst = next((problem for problem in source_problems if problem.severity is Severity.ERROR), None)
         return (Look("✗", Hue.BAD), meaning_of(worst.code).name) if worst else (OUTCOMES[answer.outcome], "")
     return OUTCOMES[answer.outcome], answer.outcome.label
 
 
 def of_row(row: HashRow, *, waiting: bool = False) -> tuple[Look, str]:
-    """The look of a hash's verdict and its word; a finding that a record accepts is approved."""
+    """Return the indicator and label of a hash's verdict, taking approvals into account."""
     if waiting:
         return WAITING, "waiting"
     if row.verdict.is_finding and not row.objects:
@@ -143,7 +141,7 @@ def of_row(row: HashRow, *, waiting: bool = False) -> tuple[Look, str]:
 
 
 def of_decision(decision: Decision, row: HashRow, *, made: bool) -> tuple[str, Hue, bool]:
-    """A decision's word, its meaning, and whether it stands out because a person has made it or has to."""
+    """Return a decision's label, colour and emphasis. Explicit and still required decisions are emphasized."""
     match decision:
         case Decision.ADD:
             return "add", Hue.NEW, True
@@ -154,7 +152,7 @@ def of_decision(decision: Decision, row: HashRow, *, made: bool) -> tuple[str, H
         case Decision.UNDECIDED if row.verdict is Verdict.OFFERED:
             return DASH, Hue.QUIET, False
         case Decision.UNDECIDED if row.verdict.is_finding and not row.objects:
-            # What a record accepts stays in the lock file; nobody has to decide it again.
+            # An approved hash stays in the lock file without a new decision.
             return "keep", Hue.QUIET, False
         case Decision.UNDECIDED:
             return "undecided", Hue.OPEN if row.objects else Hue.QUIET, row.objects
@@ -163,5 +161,4 @@ def of_decision(decision: Decision, row: HashRow, *, made: bool) -> tuple[str, H
 
 
 def glyph(look: Look) -> Content:
-    """The glyph alone, for where its word follows."""
     return Content.styled(look.glyph, look.style)

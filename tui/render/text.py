@@ -1,9 +1,8 @@
-"""The one door for text from outside on its way to the screen.
+"""Escape and truncate untrusted text for display.
 
-Addresses, hashes, constraints, user IDs, sentences of servers and file names are data: they may hold terminal control
-sequences, markup, characters that turn the reading direction, or ones that cannot be seen. `reveal` spells all of these
-out; `plain` wraps the result so that no widget reads it as markup. Values stay exact everywhere else: nothing
-that was revealed is compared or written.
+Addresses, hashes, constraints, user IDs, server messages and file names may contain control sequences, markup,
+bidirectional overrides or invisible characters. `escape_controls` makes these visible, and `render_plain` stops widgets
+from parsing markup. Escaped values are for display only and are never compared or written.
 """
 
 from __future__ import annotations
@@ -32,74 +31,73 @@ __all__ = [
 ]
 
 MAX_SHOWN: Final = 4000
-"""Characters of one value that are shown. What is cut is counted, and the reports have all of it."""
+"""The maximum number of characters shown per value. Reports contain the full value."""
 
 
 def bounded(value: str) -> str:
-    """The value revealed; what is longer than anybody reads is counted."""
+    """Escape the value and replace anything beyond the length limit with a count."""
     if len(value) <= MAX_SHOWN:
         return reveal(value)
     return f"{reveal(value[:MAX_SHOWN])}… ({len(value) - MAX_SHOWN} more characters)"
 
 
 def plain(value: str, style: str = "") -> Content:
-    """The value as content without markup, in a style of theme variables."""
+    """Return the escaped value as styled content, without parsing markup."""
     return Content.styled(bounded(value), style)
 
 
 def shorten(value: str, width: int) -> str:
-    """The value revealed and cut at its end to `width` cells, with an ellipsis when something is missing."""
-    shown = bounded(value)
-    if cell_len(shown) <= width:
-        return shown
-    return f"{shown[: _fitting(shown, width - 1)]}…" if width > 0 else ""
+    """Escape the value and truncate its end to fit `width` cells, adding an ellipsis."""
+    escaped = bounded(value)
+    if cell_len(escaped) <= width:
+        return escaped
+    return f"{escaped[: _fitting(escaped, width - 1)]}…" if width > 0 else ""
 
 
 def shorten_start(value: str, width: int) -> str:
-    """The value revealed and cut at its start, for paths, whose end says more."""
-    shown = bounded(value)
-    if cell_len(shown) <= width:
-        return shown
-    cut = len(shown) - _fitting(reversed(shown), width - 1)
-    return f"…{shown[cut:]}" if width > 0 else ""
+    """Escape the value and truncate its start, for paths whose end matters most."""
+    escaped = bounded(value)
+    if cell_len(escaped) <= width:
+        return escaped
+    cut = len(escaped) - _fitting(reversed(escaped), width - 1)
+    return f"…{escaped[cut:]}" if width > 0 else ""
 
 
 def shorten_middle(value: str, width: int) -> str:
-    """The value revealed and cut in its middle, for paths of which both ends tell something."""
-    shown = bounded(value)
-    if cell_len(shown) <= width:
-        return shown
-    room = max(0, width - 1)
-    end = len(shown) - _fitting(reversed(shown), room - room // 3)
-    return f"{shown[: _fitting(shown, room // 3)]}…{shown[end:]}" if width > 0 else ""
+    """Escape the value and truncate its middle, keeping both ends."""
+    escaped = bounded(value)
+    if cell_len(escaped) <= width:
+        return escaped
+    available = max(0, width - 1)
+    end = len(escaped) - _fitting(reversed(escaped), available - available // 3)
+    return f"{escaped[: _fitting(escaped, available // 3)]}…{escaped[end:]}" if width > 0 else ""
 
 
 def _fitting(chars: Iterable[str], width: int) -> int:
-    """How many of the characters fit into `width` cells."""
-    return sum(1 for taken in accumulate(cell_len(char) for char in chars) if taken <= width)
+    """Return how many characters fit in `width` cells."""
+    return sum(1 for used in accumulate(cell_len(char) for char in chars) if used <= width)
 
 
 def shorten_hash(text: str, width: int) -> str:
-    """A hash cut in its middle, so that both ends can be compared; at its end where there is little room."""
-    shown = bounded(text)
-    if cell_len(shown) <= width:
-        return shown
+    """Truncate a hash in the middle so that both ends can be compared, or at the end if space is tight."""
+    escaped = bounded(text)
+    if cell_len(escaped) <= width:
+        return escaped
     tail = min(6, (width - 10) // 3)
-    if tail < 2 or not shown.isascii():
+    if tail < 2 or not escaped.isascii():
         return shorten(text, width)
-    return f"{shown[: width - tail - 1]}…{shown[-tail:]}"
+    return f"{escaped[: width - tail - 1]}…{escaped[-tail:]}"
 
 
 def cells(value: str) -> int:
-    """How many cells the revealed value takes on one line."""
+    """Return the width of the escaped value in cells."""
     return cell_len(bounded(value))
 
 
 def lines(*rows: Content) -> Content:
-    """The rows one under the other."""
     return Content("\n").join(rows)
 
 
 def spaced(*parts: Content, gap: int = 2) -> Content:
-    """The parts that are not empty beside each other, `gap` blanks between them."""
+    """Join the non-empty parts with `gap` spaces."""
     return Content(" " * gap).join([part for part in parts if part])

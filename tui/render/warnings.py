@@ -1,4 +1,4 @@
-"""What writing would cause, in lines above the difference. Pure."""
+"""Render the warnings shown with a diff before a lock file is written."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from lockwarden.tui.render.reasons import provider_name
 from lockwarden.tui.render.styles import SEVERITIES
 
 _SEVERITIES: Final = {Consequence.NOT_AUDITED: Severity.WARNING, Consequence.SIGNED_OTHERWISE: Severity.NOTE}
-"""Of all others it is an error."""
+"""All other consequences are errors."""
 OF_DECISIONS: Final = "go back, and take decisions back with ⟨undo⟩, unless this is what you want"
 OF_A_STEP_BACK: Final = "leave the file as it is, unless this is what you want"
 _FIRST = 6
-"""Warnings that are told above a difference; those that strip protection come first."""
+"""Warnings about removed protection are sorted first, so they appear above the diff."""
 
 
 def warning_lines(warnings: Sequence[WriteWarning], width: int, *, instead: str = OF_DECISIONS) -> Iterator[Content]:
-    """Each with its provider, and what to do about all of them."""
+    """Render the first warnings, followed by hints."""
     for warning in warnings[:_FIRST]:
-        look = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
-        yield from sentence(look, f"{provider_name(warning.provider)}: {warning.text}", width)
+        indicator = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
+        yield from sentence(indicator, f"{provider_name(warning.provider)}: {warning.text}", width)
     if len(warnings) > _FIRST:
         yield Content(f"  and {counted(len(warnings) - _FIRST, 'warning')} more, named below the difference")
     if any(warning.consequence is Consequence.SIGNED_OTHERWISE for warning in warnings):
@@ -37,7 +37,7 @@ def warning_lines(warnings: Sequence[WriteWarning], width: int, *, instead: str 
 
 
 def warnings_below(warnings: Sequence[WriteWarning], width: int) -> Iterator[Content]:
-    """Those for which there was no room above."""
+    """Render the warnings that did not fit above the diff."""
     for warning in warnings[_FIRST:]:
-        look = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
-        yield from sentence(look, f"{provider_name(warning.provider)}: {warning.text}", width)
+        indicator = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
+        yield from sentence(indicator, f"{provider_name(warning.provider)}: {warning.text}", width)

@@ -1,4 +1,4 @@
-"""Whether a client would install with this lock file: platforms by sources, and why not where not."""
+"""The screen that shows whether `init` would succeed for each platform and source."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 
 class CoverageScreen(Screen[None]):
-    """One text for all providers: the selected one first, then the others as the review lists them."""
+    """Shows the coverage of all providers, starting with the selected one."""
 
     CSS_PATH = "coverage.tcss"
     AUTO_FOCUS = "#coverage"
@@ -42,58 +42,52 @@ class CoverageScreen(Screen[None]):
     ]
 
     def __init__(self, order: tuple[ProviderAddress, ...]) -> None:
-        """The providers are told in this order."""
         super().__init__()
         self._order = order
         self._matrices: dict[ProviderAddress, tuple[ProviderReview, LockedProvider, CoverageMatrix | None]] = {}
         self._drawn: Review | None = None
 
     def compose(self) -> ComposeResult:
-        """One long text."""
         with VerticalScroll(id="coverage"):
             yield ProseView()
         yield KeyLine()
 
     def on_mount(self) -> None:
-        """Follow the session."""
         self.query_one("#coverage").border_title = plain("Would a client install with this lock file?")
         self.watch(self.app, "session", self._draw)
 
     def _draw(self) -> None:
-        """Lay the text out anew when an audit has ended or a decision was made, not at every byte that arrives."""
+        """Redraw only when the review changes, not on every progress update."""
         review = app_of(self).session.review
         if review is None or review is self._drawn:
             return
         self._drawn = review
         providers = sorted(review.providers, key=lambda provider: self._place(provider.address))
-        found = [(provider, self._matrix(review, provider)) for provider in providers]
+        matrices = [(provider, self._matrix(review, provider)) for provider in providers]
         pending = decisions_of(app_of(self).session)
         self.query_one("#coverage").border_subtitle = plain(
             f"as with {counted(pending, 'decision')} unwritten" if pending else ""
         )
-        self.query_one(ProseView).show(lambda width: lines(*_render(found, width)))
+        self.query_one(ProseView).show(lambda width: lines(*_render(matrices, width)))
 
     def _place(self, address: ProviderAddress) -> int:
         return self._order.index(address) if address in self._order else len(self._order)
 
     def _matrix(self, review: Review, provider: ProviderReview) -> CoverageMatrix | None:
-        """Its table as it would be once the decisions are written."""
-        known, entry = self._matrices.get(provider.address), entry_as_decided(review, provider)
-        if known is None or known[0] is not provider or known[1] != entry:
-            known = (provider, entry, matrix_of(review, provider, entry))
-            self._matrices[provider.address] = known
-        return known[2]
+        """Return the provider's coverage with unsaved decisions applied."""
+        cached, entry = self._matrices.get(provider.address), entry_as_decided(review, provider)
+        if cached is None or cached[0] is not provider or cached[1] != entry:
+            cached = (provider, entry, matrix_of(review, provider, entry))
+            self._matrices[provider.address] = cached
+        return cached[2]
 
     def action_help(self) -> None:
-        """Show all keys."""
         self.app.push_screen(HelpScreen(self))
 
     def action_scroll(self, step: int) -> None:
-        """Scroll a line."""
         self.query_one("#coverage", VerticalScroll).scroll_relative(y=step, animate=False)
 
     def action_close(self) -> None:
-        """Go back."""
         self.dismiss(None)
 
 

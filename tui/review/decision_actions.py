@@ -1,4 +1,4 @@
-"""What the keys of the review decide: each calls a rule of the review, and takes over what follows from it."""
+"""Apply the review screen's decision actions."""
 
 from __future__ import annotations
 
@@ -22,57 +22,55 @@ from lockwarden.tui.state.review_state import ReviewState
 
 
 class Deciding:
-    """Decides of what a person has had time to see."""
+    """Applies decisions only to results that the user has had time to see."""
 
     def __init__(self, screen: Screen[None], attention: Attention) -> None:
         self._app, self._attention = app_of(screen), attention
 
     def decide(self, review: Review, state: ReviewState) -> None:
-        """Go round the decisions of the selected hash, or of the marked range."""
+        """Cycle the decision for the selected hash or marked range."""
         provider = steps.selected_provider(state, review)
         if provider is None or state.hash is None:
             return
         marked = steps.marked(state, review)
         if self._attention.stands_as_seen(review, *marked, state.hash):
-            made = decide_next(review, provider, marked, state.hash)
-            after = review.decisions.decide(made.made)
-            self.follow(after, made.summary or step_in_words(review.decisions, after, review))
+            step = decide_next(review, provider, marked, state.hash)
+            after = review.decisions.decide(step.made)
+            self.follow(after, step.summary or step_in_words(review.decisions, after, review))
         else:
             self._app.say(JUST_CHANGED)
 
     def accept(self, review: Review, state: ReviewState) -> None:
-        """Accept what is suggested for the selected provider."""
+        """Accept the suggestions for the selected provider."""
         provider = steps.selected_provider(state, review)
         if provider is not None:
             self._accept(review, state, (provider,), f"{provider_name(provider.address)}: ")
 
     def accept_all(self, review: Review, state: ReviewState) -> None:
-        """Accept what is suggested for every provider."""
+        """Accept the suggestions for all providers."""
         self._accept(review, state, review.providers, "")
 
     def _accept(self, review: Review, state: ReviewState, of: Sequence[ProviderReview], name: str) -> None:
-        made = accept_suggested(review, of, self._attention.seen, steps.listed_keys(state, review))
-        self.follow(review.decisions.decide(made.made), f"{name}{made.summary}")
+        step = accept_suggested(review, of, self._attention.seen, steps.listed_keys(state, review))
+        self.follow(review.decisions.decide(step.made), f"{name}{step.summary}")
 
     def undo(self, review: Review) -> None:
-        """Take the last decision back."""
         after = review.decisions.undo()
         self.follow(after, f"undone: {step_in_words(after, review.decisions, review)}")
 
     def redo(self, review: Review) -> None:
-        """Make the decision again that was taken back."""
         after = review.decisions.redo()
         self.follow(after, f"done again: {step_in_words(review.decisions, after, review)}")
 
     def follow(self, decisions: Decisions, summary: str) -> None:
-        """Take decisions over, here and in all files that hold the same entry, and tell of it."""
-        followers = self._app.decide(decisions)
-        also = f"also in {counted(followers, 'file')}" if followers else ""
-        if sentence := "; ".join(each for each in (summary, also) if each):
-            self._app.say(sentence)
+        """Apply decisions to every file with the same entry and show a summary."""
+        other_file_count = self._app.decide(decisions)
+        propagation = f"also in {counted(other_file_count, 'file')}" if other_file_count else ""
+        if message := "; ".join(part for part in (summary, propagation) if part):
+            self._app.say(message)
 
     def record(self, review: Review, state: ReviewState) -> None:
-        """Record that the selected hash, or the marked range, is accepted."""
+        """Record an approval for the selected hash or marked range."""
         provider = steps.selected_provider(state, review)
         if provider is None:
             return

@@ -1,4 +1,4 @@
-"""Everything that is known of one hash or one provider, whole: for the full-screen detail."""
+"""Render the full details of a hash or provider."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def hash_detail(
     standards: Standards = NO_STANDARDS,
     kept: Sequence[Rerelease] = (),
 ) -> Content:
-    """All about one hash, with what earlier runs `kept` of its package; then what is known of its provider."""
+    """Render a hash, any cached earlier versions of its package, and its provider."""
     return lines(*_hash_detail(provider, row, decision, width, standards, kept))
 
 
@@ -75,10 +75,10 @@ def _hash_detail(
     standards: Standards,
     kept: Sequence[Rerelease],
 ) -> Iterator[Content]:
-    look, word = of_row(row, waiting=provider.waiting)
-    word = word if provider.waiting or word == row.verdict else f"{row.verdict}, {word} on record"
+    indicator, label = of_row(row, waiting=provider.waiting)
+    label = label if provider.waiting or label == row.verdict else f"{row.verdict}, {label} on record"
     yield from labelled("hash", plain(row.hash.text, "bold"), width)
-    yield from labelled("verdict", plain(f"{look.glyph} {word}", look.style), width)
+    yield from labelled("verdict", plain(f"{indicator.glyph} {label}", indicator.style), width)
     yield from labelled("decision", str(decision), width)
     yield from labelled("lock file", place_of(row), width)
     yield from labelled("platforms", row.label or "not known yet", width)
@@ -91,8 +91,8 @@ def _hash_detail(
         yield from _observation(observation, width)
     if provider.audit is not None:
         yield from _packages(provider.audit, row, width)
-        for answer, chain in chains_to(provider.audit, row.hash):
-            yield from _chain(answer, chain, width)
+        for result, chain in chains_to(provider.audit, row.hash):
+            yield from _chain(result, chain, width)
     yield from _provider(provider, width, standards)
 
 
@@ -108,16 +108,16 @@ def _kept(found: Sequence[Rerelease], width: int) -> Iterator[Content]:
 
 
 def _disposition(row: HashRow, width: int) -> Iterator[Content]:
-    known = row.disposition
-    signers = [fingerprint_groups(each) for each in sorted(known.signed_by_fingerprints)]
-    signers += [f"{signer.name} ({signer.scheme})" for signer in sorted(known.signed_otherwise_by)]
+    disposition = row.disposition
+    signers = [fingerprint_groups(fingerprint) for fingerprint in sorted(disposition.signed_by_fingerprints)]
+    signers += [f"{signer.name} ({signer.scheme})" for signer in sorted(disposition.signed_otherwise_by)]
     yield from heading("Disposition", width)
-    unheard = row.verdict is Verdict.UNCHECKED
-    yield from labelled("signed by", ", ".join(signers) or (_UNKNOWN if unheard else "nobody that counts"), width)
-    reported = known.reported_by_registry
-    yield from labelled("registry reports", _UNKNOWN if unheard and not reported else _yes(reported), width)
-    yield from labelled("trusted mirror", _yes(known.reported_by_trusted_mirror), width)
-    yield from labelled("verified locally", _yes(known.verified_locally), width)
+    unchecked = row.verdict is Verdict.UNCHECKED
+    yield from labelled("signed by", ", ".join(signers) or (_UNKNOWN if unchecked else "nobody that counts"), width)
+    reported = disposition.reported_by_registry
+    yield from labelled("registry reports", _UNKNOWN if unchecked and not reported else _yes(reported), width)
+    yield from labelled("trusted mirror", _yes(disposition.reported_by_trusted_mirror), width)
+    yield from labelled("verified locally", _yes(disposition.verified_locally), width)
 
 
 def _yes(claim: bool) -> str:
@@ -137,8 +137,8 @@ def _observation(observation: Observation, width: int) -> Iterator[Content]:
         case ReportedByTrustedMirror() | ListedByMirror():
             yield from _document(observation.document, None, "", width)
         case ComputedLocally():
-            where = spaced(plain(observation.basis.label), linked(observation.location), gap=1)
-            yield from labelled("computed from", where, width)
+            origin = spaced(plain(observation.basis.label), linked(observation.location), gap=1)
+            yield from labelled("computed from", origin, width)
             if observation.package_zh is not None:
                 yield from labelled("archive", observation.package_zh.text, width)
         case OtherSignature():
@@ -174,8 +174,8 @@ def _other_signature(seen: SeenSignature, width: int) -> Iterator[Content]:
 
 
 def _document(document: Document, line: int | None, file_name: str, width: int) -> Iterator[Content]:
-    place = document.name if line is None else f"{document.name} line {line}"
-    yield from labelled("document", f"{place} {file_name}".rstrip(), width)
+    location = document.name if line is None else f"{document.name} line {line}"
+    yield from labelled("document", f"{location} {file_name}".rstrip(), width)
     yield from labelled("its sha256", document.sha256, width)
     yield from labelled("its address", linked(document.url), width)
 
@@ -185,20 +185,20 @@ def _day(when: datetime | None) -> str:
 
 
 def _packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
-    """The facts about every package that has this hash, or that is for one of its platforms."""
-    for answer in audit.source_answers:
-        for facts in sorted(answer.packages, key=lambda package: by_popularity(package.platform)):
-            if facts.platform in row.platforms or row.hash in facts.hashes:
-                yield from heading(f"Package at {answer.source.kind.label}", width)
-                yield from _package(answer, facts, width)
+    """Render every package that has this hash or targets one of its platforms."""
+    for result in audit.source_answers:
+        for package in sorted(result.packages, key=lambda package: by_popularity(package.platform)):
+            if package.platform in row.platforms or row.hash in package.hashes:
+                yield from heading(f"Package at {result.source.kind.label}", width)
+                yield from _package(result, package, width)
 
 
 def _package(answer: SourceAnswer, facts: PackageFacts, width: int) -> Iterator[Content]:
-    look = OUTCOMES[facts.outcome]
+    indicator = OUTCOMES[facts.outcome]
     yield from labelled("source", answer.source.id, width)
     yield from labelled("platform", str(facts.platform), width)
-    told = f"{look.glyph} {facts.outcome.label}{f': {on_screen(facts.detail)}' if facts.detail else ''}"
-    yield from labelled("outcome", plain(told, look.style), width)
+    text = f"{indicator.glyph} {facts.outcome.label}{f': {on_screen(facts.detail)}' if facts.detail else ''}"
+    yield from labelled("outcome", plain(text, indicator.style), width)
     for name, value in (
         ("location", facts.location),
         ("size", "" if facts.size is None else f"{in_bytes(facts.size)} ({facts.size:,} bytes)"),
@@ -212,7 +212,6 @@ def _package(answer: SourceAnswer, facts: PackageFacts, width: int) -> Iterator[
 
 
 def _chain(answer: SourceAnswer, chain: OciChain, width: int) -> Iterator[Content]:
-    """The way through an OCI registry, step by step."""
     yield from heading(f"Chain at {answer.source.kind.label}", width)
     yield from labelled("source", answer.source.id, width)
     if chain.platform is not None:
@@ -229,17 +228,17 @@ def provider_detail(
     *,
     standards: Standards = NO_STANDARDS,
 ) -> Content:
-    """All about one provider: its entry, its problems, its sources, its keys; and remarks about the lock file."""
+    """Render a provider's entry, problems, sources and keys, followed by notes about the lock file."""
     rows = [*hanging(Content(""), entry_line(provider), width), *_provider(provider, width, standards)]
-    for answer in () if provider.audit is None else provider.audit.source_answers:
-        if answer.token_hosts:
-            rows += [*heading(f"Token for {answer.source.kind.label}", width)]
+    for result in () if provider.audit is None else provider.audit.source_answers:
+        if result.token_hosts:
+            rows += [*heading(f"Token for {result.source.kind.label}", width)]
             rows += [
-                *labelled("source", answer.source.id, width),
-                *labelled("sent to", token_words(answer), width),
+                *labelled("source", result.source.id, width),
+                *labelled("sent to", token_words(result), width),
             ]
-        for chain in answer.chains:
-            rows += _chain(answer, chain, width)
+        for chain in result.chains:
+            rows += _chain(result, chain, width)
     if provider.waiting:
         rows += sentence(WAITING, progress.summary, width)
     if about_file:
@@ -256,10 +255,14 @@ def _provider(provider: ProviderReview, width: int, standards: Standards) -> Ite
     yield from labelled("constraints", provider.entry.constraints or "none", width)
     yield from labelled("lock file", f"line {provider.entry.line}", width)
     for side in standards.sides:
-        before = side.before(provider.address)
-        was = "not locked" if before is None else f"{before.version}, {counted(len(before.hash_set), 'hash', 'hashes')}"
-        was = "not known: the lock file cannot be read" if side.unreadable else was
-        yield from labelled("before", spaced(plain(was), plain(f"at {side.name}"), gap=1), width)
+        base_entry = side.before(provider.address)
+        previous_state = (
+            "not locked"
+            if base_entry is None
+            else f"{base_entry.version}, {counted(len(base_entry.hash_set), 'hash', 'hashes')}"
+        )
+        previous_state = "not known: the lock file cannot be read" if side.unreadable else previous_state
+        yield from labelled("before", spaced(plain(previous_state), plain(f"at {side.name}"), gap=1), width)
     if provider.audit is not None and provider.audit.summary is not None:
         yield from labelled("a client would say", provider.audit.summary.label, width)
     yield from problems(provider, width)
@@ -267,18 +270,18 @@ def _provider(provider: ProviderReview, width: int, standards: Standards) -> Ite
         return
     yield from heading("Sources", width)
     yield from sources(provider, width)
-    for answer in provider.audit.source_answers:
-        where = answer.source.location if answer.source.location != answer.source.id else ""
-        yield from labelled(answer.source.kind.label, spaced(plain(answer.source.id), linked(where)), width)
-    for key, told in keys_offered(provider.audit):
+    for result in provider.audit.source_answers:
+        location = result.source.location if result.source.location != result.source.id else ""
+        yield from labelled(result.source.kind.label, spaced(plain(result.source.id), linked(location)), width)
+    for key, status in keys_offered(provider.audit):
         yield from heading("Signing key", width)
-        yield from _key(key, told, width)
+        yield from _key(key, status, width)
         yield from _trust(key, provider, standards.policy, width)
 
 
 def _trust(key: KeySeen, provider: ProviderReview, policy: Policy, width: int) -> Iterator[Content]:
-    told = trust_in_words(key_trust(policy, provider.address, key.fingerprint))
-    yield from labelled("trust", told or "no policy names keys for this provider", width)
+    text = trust_in_words(key_trust(policy, provider.address, key.fingerprint))
+    yield from labelled("trust", text or "no policy names keys for this provider", width)
 
 
 def _key(key: KeySeen, told: str, width: int) -> Iterator[Content]:

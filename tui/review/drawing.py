@@ -1,4 +1,4 @@
-"""Draws the review: the answer, the providers, the hashes of one provider, and why they stand as they do."""
+"""Update the review screen's widgets from the session and view state."""
 
 from __future__ import annotations
 
@@ -36,14 +36,14 @@ from lockwarden.tui.widgets.prose_view import PlaceholderView
 from lockwarden.tui.widgets.titles import retitle
 
 _NARROW: Final = "-narrow"
-"""The screen's class where one pane is shown at a time, so that it matters which."""
+"""The CSS class for screens that show only one pane at a time."""
 
 _FROM_HASHES: Final = "⟨left⟩ providers, ⟨right⟩ why"
 _FROM_REASONS: Final = "⟨left⟩ hashes, ⟨open⟩ more"
 
 
 class ReviewDrawing:
-    """Puts a moment of the session and of the state into the widgets of a review screen."""
+    """Draws the parts of one review screen."""
 
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
@@ -53,69 +53,67 @@ class ReviewDrawing:
         return self._screen.size.width
 
     def everything(self, now: Session, state: ReviewState) -> None:
-        """All of it."""
         self.frame(now, state)
         if now.review is not None and now.placeholder is None:
             self.panes(now, now.review, state)
 
     def panes(self, now: Session, review: Review, state: ReviewState, *, listed: bool = True) -> None:
-        """The panes; the list of providers only where another one is `listed`."""
+        """Draw the panes, skipping the provider list unless `list_changed` is true."""
         if listed:
             self.providers(now, review, state)
         self.hashes(now, review, state)
         self.why(now, review, state)
 
     def frame(self, now: Session, state: ReviewState) -> None:
-        """What stands around the panes."""
+        """Draw the header, banner, status line and filter."""
         self._screen.set_class(now.placeholder is not None, "-with-placeholder")
-        at = {f"-at-{pane}": pane is state.pane for pane in Pane}
-        # Every style of a screen is worked out anew for it, which takes longer than all the rest of a key.
-        self._screen.update_classes(at, update=self._screen.has_class(_NARROW))
+        pane_classes = {f"-at-{pane}": pane is state.pane for pane in Pane}
+        # Restyling the screen is the slowest part of a key press, so do it only when the class matters.
+        self._screen.update_classes(pane_classes, update=self._screen.has_class(_NARROW))
         self._screen.query_one(PlaceholderView).show(now.placeholder)
         title = self._screen.query_one("#title", AuditProgress)
         title.progress = now.progress
         title.against = against(now)
         title.sources = tuple(ref.id for ref in name_sources(now.sources))
-        above, line = banner(now), self._screen.query_one("#banner", Static)
-        _update(line, above)
-        line.set_class(bool(above) and now.placeholder is None, "-shown")
+        banner_content, line = banner(now), self._screen.query_one("#banner", Static)
+        _update(line, banner_content)
+        line.set_class(bool(banner_content) and now.placeholder is None, "-shown")
         if now.review is None:
             return
-        answer = now.review.answer_while(running=now.progress.running)
+        status = now.review.answer_while(running=now.progress.running)
         counts = (*unwritten_count(decisions_of(now)), *counts_of(now.review))
-        told = AnswerText(answer.label, styles.ANSWERS[answer].hue, counts, state.filter)
-        self._screen.query_one(AnswerLine).answer = told
+        status_text = AnswerText(status.label, styles.ANSWERS[status].hue, counts, state.filter)
+        self._screen.query_one(AnswerLine).answer = status_text
         self._filter_line(now.review, state)
 
     def _filter_line(self, review: Review, state: ReviewState) -> None:
-        chosen = state.filter
+        row_filter = state.filter
         listed = steps.visible_providers(state, review)
         shown = sum(len(steps.visible_rows(state, provider)) for provider in listed)
         total = sum(len(provider.rows) for provider in review.providers)
-        problem = chosen.problem or what_there_is(chosen, review.providers)
-        clears = with_keys("⟨back⟩ clears")
-        told = plain(f"{shown} of {total} shown, {clears}" if chosen.active else "")
-        self._screen.query_one(FilterLine).show(chosen.text, told, plain(problem))
+        problem = row_filter.problem or what_there_is(row_filter, review.providers)
+        clear_hint = with_keys("⟨back⟩ clears")
+        text = plain(f"{shown} of {total} shown, {clear_hint}" if row_filter.active else "")
+        self._screen.query_one(FilterLine).show(row_filter.text, text, plain(problem))
 
     def providers(self, now: Session, review: Review, state: ReviewState) -> None:
-        """The list of providers."""
         listed = steps.visible_providers(state, review)
-        objected = sum(provider.objected for provider in listed)
-        title = f"Findings in {objected} of {len(listed)}" if objected else counted(len(listed), "provider")
+        failing_count = sum(provider.objected for provider in listed)
+        title = f"Findings in {failing_count} of {len(listed)}" if failing_count else counted(len(listed), "provider")
         hidden = steps.left_out(state, review)
-        more = with_keys(f"⟨changes⟩ shows {hidden} more") if hidden else ""
+        hidden_hint = with_keys(f"⟨changes⟩ shows {hidden} more") if hidden else ""
         wide = self._width >= 100
         listing = ProviderListing(
             providers=listed,
             removed=() if state.filter.active else review.removed,
             sides=review.standards.sides,
-            title=title if wide or not more else f"{title}, {more}",
-            subtitle=more,
+            title=title if wide or not hidden_hint else f"{title}, {hidden_hint}",
+            subtitle=hidden_hint,
         )
         self._screen.query_one(ProviderList).show(listing, now.progress, state.provider)
 
     def hashes(self, now: Session, review: Review, state: ReviewState) -> None:
-        """The table of one provider, and what stands above it."""
+        """Draw the selected provider's summary and hash table."""
         summary, table, pane = (
             self._screen.query_one(ProviderSummary),
             self._screen.query_one(HashTable),
@@ -127,8 +125,8 @@ class ReviewDrawing:
             summary.provider = None
             table.show((), None)
             active = state.filter.active
-            told = plain("Nothing matches the filter" if active else "")
-            retitle(pane, told, plain(with_keys("⟨back⟩ clears it") if active else ""))
+            text = plain("Nothing matches the filter" if active else "")
+            retitle(pane, text, plain(with_keys("⟨back⟩ clears it") if active else ""))
             return
         summary.progress = now.progress.of(provider.address)
         summary.provider = provider
@@ -140,14 +138,13 @@ class ReviewDrawing:
             for key, row in zip(keys, rows, strict=True)
         ]
         marked = frozenset(steps.marked(state, review))
-        lines_shown = lines_of(keys, rows, decisions, marked, waiting=provider.waiting)
-        table.show(lines_shown, state.hash, compared=review.standards.compares)
+        table_lines = lines_of(keys, rows, decisions, marked, waiting=provider.waiting)
+        table.show(table_lines, state.hash, compared=review.standards.compares)
         name = plain(shorten_start(f"{provider_name(provider.address)} {provider.entry.version}", self._width - 8))
-        shown = plain(subtitle(len(marked), len(rows), len(provider.rows)))
-        retitle(pane, self._titled(name, _FROM_HASHES), shown)
+        caption = plain(subtitle(len(marked), len(rows), len(provider.rows)))
+        retitle(pane, self._titled(name, _FROM_HASHES), caption)
 
     def why(self, now: Session, review: Review, state: ReviewState) -> None:
-        """The reasons of what is selected."""
         pane = self._screen.query_one(WhyPane)
         provider = steps.selected_provider(state, review)
         row = steps.selected_row(state, review)
@@ -156,20 +153,20 @@ class ReviewDrawing:
         elif row is None or state.subject is Pane.PROVIDERS:
             self._provider(pane, now, review, provider)
         else:
-            _, word = styles.of_row(row, waiting=provider.waiting)
-            title = self._titled(Content(f"Why {word}"), _FROM_REASONS)
+            _, label = styles.of_row(row, waiting=provider.waiting)
+            title = self._titled(Content(f"Why {label}"), _FROM_REASONS)
             pane.show(title, HashKey.of(provider.address, row.hash), lambda width: why_hash(provider, row, width))
 
     def _provider(self, pane: WhyPane, now: Session, review: Review, provider: ProviderReview) -> None:
-        progress, about = now.progress.of(provider.address), about_the_file(review)
+        progress, notes = now.progress.of(provider.address), about_the_file(review)
         pane.show(
             self._titled(Content("About this provider"), _FROM_REASONS),
             provider.address,
-            lambda width: why_provider(provider, progress, about, width, standards=review.standards),
+            lambda width: why_provider(provider, progress, notes, width, standards=review.standards),
         )
 
     def _titled(self, title: Content, ways: str) -> Content:
-        """A pane's title, on a narrow screen with the keys that lead to the other panes, where there is room."""
+        """Append the pane navigation keys to a title on a narrow screen, if they fit."""
         ways = with_keys(ways)
         if self._width >= 70 or title.cell_length + len(ways) + 8 > self._width:
             return title
@@ -177,7 +174,7 @@ class ReviewDrawing:
 
 
 def _update(static: Static, content: Content) -> None:
-    """Show a content unless it is shown already: every update lays the whole screen out anew."""
-    shown = static.content
-    if not (isinstance(shown, Content) and content.is_same(shown)):
+    """Skip redundant updates, since each one triggers a full layout."""
+    current = static.content
+    if not (isinstance(current, Content) and content.is_same(current)):
         static.update(content)

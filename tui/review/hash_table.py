@@ -1,4 +1,4 @@
-"""The hashes of one provider, a row each, by `HashKey`; as many columns as fit, and never a horizontal scroll bar."""
+"""The table of one provider's hashes, with as many columns as fit without horizontal scrolling."""
 
 from __future__ import annotations
 
@@ -22,30 +22,30 @@ from lockwarden.tui.state.filters import MOVES
 from lockwarden.tui.widgets.line_list import LineList
 
 _SHORT_HEADER: Final = "Signer"
-"""Of the one column that may be narrower than its header."""
-_MOVES: Final = {moved: word for word, moved in MOVES.items()}
+"""Replaces "Signed by", the only header that can be wider than its column."""
+_MOVES: Final = {moved: label for label, moved in MOVES.items()}
 _Cell = tuple[str, str]
-"""What a cell says, as it is, and its style."""
+"""A cell's unescaped text and its style."""
 _NOTHING: Final[_Cell] = (DASH, STYLES[Hue.QUIET])
 _EMPTY: Final[_Cell] = ("", "")
 
 
 class Line(Struct, frozen=True, kw_only=True):
-    """One row as it is to be shown."""
+    """The display data for one row."""
 
     key: HashKey
     row: HashRow
     decision: Decision
     made: bool
-    """A person has decided it."""
+    """Whether the user made the decision."""
     marked: bool
     same_package: bool
-    """The row above belongs to the same package, so that the platform need not be said again."""
+    """Whether the previous row is for the same package, so the platform can be omitted."""
     waiting: bool
 
 
 class HashTable(LineList[HashKey]):
-    """A table of hashes. It holds no decision, and its cursor is a hash, not a place."""
+    """A read-only view of hashes whose cursor tracks a hash rather than a row index."""
 
     has_header = True
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -55,33 +55,33 @@ class HashTable(LineList[HashKey]):
     ]
 
     class HashMoved(Message):
-        """A person moved the cursor to a hash."""
+        """The user moved the cursor to a hash."""
 
         def __init__(self, key: HashKey) -> None:
             super().__init__()
             self.key = key
 
     class HashOpened(Message):
-        """A person wants to see everything about a hash."""
+        """The user asked for a hash's details."""
 
         def __init__(self, key: HashKey) -> None:
             super().__init__()
             self.key = key
 
     def __init__(self, columns: tuple[str, ...] = COLUMNS) -> None:
-        """`columns` are those that are shown of the ones that may be left out."""
+        """`columns` lists the optional columns to show."""
         super().__init__(id="table")
         self._chosen = columns
         self._lines: dict[HashKey, Line] = {}
         self._compared = False
         self._fitting: tuple[int, bool, tuple[Column, ...]] = (-1, False, ())
         self._drawn: dict[HashKey, tuple[Line, int, bool, Content]] = {}
-        """What was drawn last of each hash, and what it was drawn from."""
+        """Each hash's last rendered row, with its inputs."""
 
     def show(self, lines: Sequence[Line], selected: HashKey | None, *, compared: bool = False) -> None:
-        """Show these rows; the same rows in the same order keep their place, and only changed ones are drawn anew.
+        """Show the rows, keeping the scroll position and redrawing only changes.
 
-        How each moved is told when the lock file is `compared` with an earlier state.
+        `compared` adds a column that shows which hashes were added or removed.
         """
         if compared != self._compared:
             self.refresh()
@@ -91,45 +91,41 @@ class HashTable(LineList[HashKey]):
 
     @property
     def entry_height(self) -> int:
-        """Always one line."""
         return 1
 
     def header(self, width: int) -> Content:
-        """The names of the columns."""
         columns = self._columns(width)
         return _row([(_named(column), "") for column in columns], columns)
 
     def _columns(self, width: int) -> tuple[Column, ...]:
-        """The columns for a width, worked out once for as long as nothing else changes them."""
+        """Return the cached column layout for a width."""
         if self._fitting[:2] != (width, self._compared):
             columns = columns_for(width, compared=self._compared, chosen=self._chosen)
             self._fitting = (width, self._compared, columns)
         return self._fitting[2]
 
     def content_of(self, key: HashKey, width: int) -> Content:
-        """The row of a hash."""
-        line, before = self._lines[key], self._drawn.get(key)
-        if before is None or before[1:3] != (width, self._compared) or before[0] != line:
+        line, cached = self._lines[key], self._drawn.get(key)
+        if cached is None or cached[1:3] != (width, self._compared) or cached[0] != line:
             columns = self._columns(width)
-            told = _row([_cell(line, column) for column in columns], columns)
-            self._drawn[key] = before = (line, width, self._compared, told)
-        return before[3]
+            content = _row([_cell(line, column) for column in columns], columns)
+            self._drawn[key] = cached = (line, width, self._compared, content)
+        return cached[3]
 
     def tell(self, key: HashKey, *, opened: bool) -> None:
-        """Tell where a person moved, or what they want to see all of."""
         self.post_message(self.HashOpened(key) if opened else self.HashMoved(key))
 
 
 def _row(cells: Sequence[_Cell], columns: Sequence[Column]) -> Content:
-    """The cells beside each other, each as wide as its column, with a blank before and behind it."""
+    """Join the cells, padding each to its column's width."""
     text, spans = "", []
     for (value, style), column in zip(cells, columns, strict=True):
-        shown = bounded(value)
-        begin = len(text) + PADDING // 2
+        escaped = bounded(value)
+        start = len(text) + PADDING // 2
         if style:
-            spans.append(Span(begin, begin + len(shown), style))
-        blanks = PADDING + max(0, column.width - cell_len(shown))
-        text = f"{text}{' ' * (PADDING // 2)}{shown}{' ' * (blanks - PADDING // 2)}"
+            spans.append(Span(start, start + len(escaped), style))
+        padding = PADDING + max(0, column.width - cell_len(escaped))
+        text = f"{text}{' ' * (PADDING // 2)}{escaped}{' ' * (padding - PADDING // 2)}"
     return Content(text, spans)
 
 
@@ -141,16 +137,16 @@ def _cell(line: Line, column: Column) -> _Cell:
     row = line.row
     match column.name:
         case ColumnName.VERDICT:
-            look, word = of_row(row, waiting=line.waiting)
-            return f"{look.glyph} {word}", look.style
+            indicator, label = of_row(row, waiting=line.waiting)
+            return f"{indicator.glyph} {label}", indicator.style
         case ColumnName.CHANGE:
             return _moved(row.moved)
         case ColumnName.PLATFORM:
             return _platform(line, column.width)
         case ColumnName.HASH:
             mark = "▸ " if line.marked else ""
-            shown = shorten_hash(row.hash.text, column.width - len(mark))
-            return mark + shown, "bold" if row.objects or line.marked else ""
+            short_hash = shorten_hash(row.hash.text, column.width - len(mark))
+            return mark + short_hash, "bold" if row.objects or line.marked else ""
         case _ if line.waiting:
             return _EMPTY
         case ColumnName.SIGNED_BY:
@@ -160,8 +156,8 @@ def _cell(line: Line, column: Column) -> _Cell:
         case ColumnName.LOCAL:
             return _flag(row.disposition.verified_locally)
         case ColumnName.DECISION:
-            word, hue, strong = of_decision(line.decision, row, made=line.made)
-            return word, f"{STYLES[hue]} {'bold' if strong else ''}".strip()
+            label, color, bold = of_decision(line.decision, row, made=line.made)
+            return label, f"{STYLES[color]} {'bold' if bold else ''}".strip()
 
 
 def _moved(moved: Moved | None) -> _Cell:
@@ -181,13 +177,13 @@ def _platform(line: Line, width: int) -> _Cell:
 
 
 def _signers(row: HashRow, width: int) -> _Cell:
-    known = row.disposition
-    ids = [each[-(16 if width >= 16 else 8) :] for each in sorted(known.signed_by_gpg_key_ids)]
-    signers = [*ids, *(signer.short for signer in sorted(known.signed_otherwise_by))]
+    disposition = row.disposition
+    ids = [key_id[-(16 if width >= 16 else 8) :] for key_id in sorted(disposition.signed_by_gpg_key_ids)]
+    signers = [*ids, *(signer.short for signer in sorted(disposition.signed_otherwise_by))]
     if not signers:
         return _NOTHING
-    more = f"+{len(signers) - 1}" if len(signers) > 1 else ""
-    return signers[0][: width - len(more)] + more, ""
+    suffix = f"+{len(signers) - 1}" if len(signers) > 1 else ""
+    return signers[0][: width - len(suffix)] + suffix, ""
 
 
 def _flag(claim: bool) -> _Cell:
@@ -195,7 +191,7 @@ def _flag(claim: bool) -> _Cell:
 
 
 def same_package(above: HashRow | None, row: HashRow) -> bool:
-    """Whether two neighbouring rows are hashes of one package, so that the platform need be said only once."""
+    """Return True if two adjacent rows are hashes of the same package."""
     return above is not None and bool(row.package) and above.package == row.package and above.label == row.label
 
 
@@ -207,17 +203,16 @@ def lines_of(
     *,
     waiting: bool,
 ) -> tuple[Line, ...]:
-    """The rows of one provider as they are to be shown."""
-    above: Sequence[HashRow | None] = (None, *rows)
+    previous_rows: Sequence[HashRow | None] = (None, *rows)
     return tuple(
         Line(
             key=key,
             row=row,
             decision=decision,
-            made=made,
+            made=explicit,
             marked=key in marked,
-            same_package=same_package(before, row),
+            same_package=same_package(previous, row),
             waiting=waiting,
         )
-        for key, row, before, (decision, made) in zip(keys, rows, above, decisions, strict=False)
+        for key, row, previous, (decision, explicit) in zip(keys, rows, previous_rows, decisions, strict=False)
     )

@@ -1,4 +1,4 @@
-"""From the decisions to a written lock file: the difference is looked at, and again if it has changed meanwhile."""
+"""Preview and confirm writes to a single lock file."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from lockwarden.tui.screens.review_app import app_of
 
 
 def open_diff(screen: Screen[None], *, writing: bool, notes: tuple[str, ...] = ()) -> None:
-    """Show what the decisions change. When a person agrees, write it, if it is still what they looked at.
+    """Show the diff, with `notes` above it, and write the file if the user confirms.
 
-    Otherwise the difference is shown again, with a note that it has changed. `notes` stand above the difference.
+    If the results changed in the meantime, show the updated diff instead of writing.
     """
     app = app_of(screen)
     second_reader = app.setup.second_reader
@@ -30,12 +30,12 @@ def open_diff(screen: Screen[None], *, writing: bool, notes: tuple[str, ...] = (
     try:
         after = review.next_lock_file(second_reader)
     except LockwardenError as error:
-        question = Confirmation(title="This cannot be written", rows=((error.message, error.hint),), safe="Back")
-        screen.app.push_screen(ConfirmScreen(question))
+        dialog = Confirmation(title="This cannot be written", rows=((error.message, error.hint),), safe="Back")
+        screen.app.push_screen(ConfirmScreen(dialog))
         return
 
-    def answered(agreed: bool | None) -> None:
-        if agreed:
+    def on_dismiss(confirmed: bool | None) -> None:
+        if confirmed:
             once_stripping_is_confirmed(screen, write_warnings(review), write)
 
     def write() -> None:
@@ -44,12 +44,12 @@ def open_diff(screen: Screen[None], *, writing: bool, notes: tuple[str, ...] = (
         else:
             open_diff(screen, writing=True, notes=(CHANGED_MEANWHILE,))
 
-    shown = DiffScreen(review, after, title=app.lock_file_title, writing=writing, notes=notes)
-    screen.app.push_screen(shown, answered)
+    diff_screen = DiffScreen(review, after, title=app.lock_file_title, writing=writing, notes=notes)
+    screen.app.push_screen(diff_screen, on_dismiss)
 
 
 def open_step_back(screen: Screen[None]) -> None:
-    """Show what taking the last write back changes and causes, and do it when a person agrees, without asking twice."""
+    """Preview reverting the last write, and revert it after a single confirmation."""
     app = app_of(screen)
     review, last = app.session.review, app.session.retractable
     if review is None or last is None:
@@ -57,20 +57,20 @@ def open_step_back(screen: Screen[None]) -> None:
 
     warnings = warnings_of_going_back(review, last.entries)
 
-    def answered(agreed: bool | None) -> None:
-        if agreed:
+    def on_dismiss(confirmed: bool | None) -> None:
+        if confirmed:
             app.writing.take_back(review.lock_file, last)
 
     notes = ("This takes the last write back", "What was decided stays decided, and is unwritten again")
-    shown = StepBackScreen(
+    diff_screen = StepBackScreen(
         difference(last.after, last.before), title=app.lock_file_title, notes=notes, warnings=warnings
     )
-    screen.app.push_screen(shown, answered)
+    screen.app.push_screen(diff_screen, on_dismiss)
 
 
 def _is_still(now: Review | None, looked_at: Review, after: bytes, second_reader: SecondReader) -> bool:
-    """Whether the difference and what stands around it would be told the same now."""
+    """Return True if the diff and its warnings are unchanged since the preview."""
     if now is None or now.lock_file is not looked_at.lock_file:
         return False
-    told_alike = (to_think_of(now), write_warnings(now)) == (to_think_of(looked_at), write_warnings(looked_at))
-    return told_alike and now.next_lock_file(second_reader) == after
+    same_warnings = (to_think_of(now), write_warnings(now)) == (to_think_of(looked_at), write_warnings(looked_at))
+    return same_warnings and now.next_lock_file(second_reader) == after

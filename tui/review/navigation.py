@@ -1,6 +1,6 @@
-"""The screens that a review and the list of lock files open over themselves, and what follows from their answers.
+"""Open secondary screens from the review or the file list.
 
-Each is loaded when it opens first: all of them together would delay the review that nobody has left yet.
+Screens are imported on first use to keep startup fast.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ _NO_MODULES: Final = "there is no configuration here to look at"
 
 
 def why_no_modules(screen: SpeakingScreen) -> str:
-    """Why there are no module calls to look at; empty where there may be some."""
+    """Return why the modules screen is unavailable, or an empty string."""
     return _NO_MODULES if screen.lockwarden.setup.modules is None else ""
 
 
 def open_modules(screen: SpeakingScreen) -> None:
-    """Read the module calls beside the selected lock file, and show them."""
+    """Show the module calls in the selected lock file's directory."""
     from lockwarden.tui.modules.screen import ModulesScreen
 
     screen.lockwarden.module_work.open()
@@ -31,7 +31,7 @@ def open_modules(screen: SpeakingScreen) -> None:
 
 
 def open_conflict(screen: SpeakingScreen) -> None:
-    """Read both sides of the selected lock file, which is in conflict, and show them."""
+    """Show the merge conflict in the selected lock file."""
     from lockwarden.tui.conflicts.screen import ResolvingScreen
 
     screen.lockwarden.resolving_work.open()
@@ -39,7 +39,7 @@ def open_conflict(screen: SpeakingScreen) -> None:
 
 
 def open_sources(screen: SpeakingScreen, provider: ProviderAddress | None = None) -> None:
-    """Choose sources and platforms; a key that is about one provider is about this one."""
+    """Open the sources screen, showing which sources serve `provider`."""
     from lockwarden.tui.sources.screen import SourcesScreen
     from lockwarden.tui.state.source_choice import SourceChoice
 
@@ -49,7 +49,7 @@ def open_sources(screen: SpeakingScreen, provider: ProviderAddress | None = None
 
 
 def open_coverage(screen: SpeakingScreen, state: ReviewState) -> None:
-    """Show where a client would install with this lock file, the selected provider first."""
+    """Show platform coverage, starting with the selected provider."""
     from lockwarden.tui.review.coverage_screen import CoverageScreen
 
     first = () if state.provider is None else (state.provider,)
@@ -57,24 +57,24 @@ def open_coverage(screen: SpeakingScreen, state: ReviewState) -> None:
 
 
 def open_bases(screen: SpeakingScreen, lock_file: LockFile) -> None:
-    """Choose the revision that the lock file is compared with, and compare with another one than now."""
+    """Prompt for a base revision and apply it if it changed."""
     from lockwarden.tui.screens.base_picker import BasesScreen
 
     app = screen.lockwarden
 
-    def chosen(base: str | None) -> None:
+    def on_dismiss(base: str | None) -> None:
         if base is not None and base != app.session.base:
             app.standards.compare_with(base)
 
-    screen.app.push_screen(BasesScreen(lock_file, app.session.base), chosen)
+    screen.app.push_screen(BasesScreen(lock_file, app.session.base), on_dismiss)
 
 
 def open_export(screen: SpeakingScreen, what: str, paths: Callable[[], Iterable[Path]]) -> None:
-    """Export the reviews of the lock files at `paths`, `what` in our own words, once it is said to which file."""
+    """Prompt for a file name and export the reviews of `paths`. `subject` appears in the dialog title."""
     from lockwarden.tui.screens.export import ExportScreen
 
-    def named(name: str | None) -> None:
+    def on_dismiss(name: str | None) -> None:
         if name:
             screen.lockwarden.outside.export(Path(name), paths())
 
-    screen.app.push_screen(ExportScreen(what), named)
+    screen.app.push_screen(ExportScreen(what), on_dismiss)

@@ -1,4 +1,4 @@
-"""The three panes of a review: the providers, the hashes of one of them, and why they stand as they do."""
+"""The container for the provider, hash and reason panes."""
 
 from __future__ import annotations
 
@@ -17,23 +17,22 @@ from lockwarden.tui.state import review_state as steps
 from lockwarden.tui.state.review_state import Pane, ReviewState
 
 _IDS: Final = {Pane.PROVIDERS: "providers", Pane.HASHES: "table", Pane.WHY: "why"}
-"""What takes the keys in each pane."""
+"""The ID of each pane's focusable widget."""
 
 
 def pane_of(widget: Widget) -> Pane | None:
-    """The pane whose keys a widget takes; None for what is no pane."""
+    """Return the pane whose focusable widget this is, if any."""
     return next((pane for pane, name in _IDS.items() if widget.id == name), None)
 
 
 class ReviewPanes(Vertical):
-    """Holds the panes, and knows where the cursors are; what is in them, the screen's drawing says."""
+    """Lays out the panes and tracks their cursors. `ReviewRenderer` fills them."""
 
     def __init__(self, columns: tuple[str, ...]) -> None:
         super().__init__(id="panes")
         self._columns = columns
 
     def compose(self) -> ComposeResult:
-        """The providers beside the hashes, the reasons below."""
         with Vertical(id="upper"):
             yield ProviderList()
             with Vertical(id="hashes"):
@@ -42,14 +41,11 @@ class ReviewPanes(Vertical):
         yield WhyPane()
 
     def take_keys(self, pane: Pane) -> None:
-        """Put the focus into a pane; at once, so that one painting shows both."""
+        """Focus a pane immediately, so that one repaint covers both the focus and the state change."""
         self.screen.set_focus(self.query_one(f"#{_IDS[pane]}"))
 
     def caught_up(self, state: ReviewState, review: Review) -> ReviewState:
-        """The state with the line at the cursor selected.
-
-        It moves at once, and its message comes later, perhaps after the next key.
-        """
+        """Return the state with the cursor's row selected, since the next key can arrive before the cursor's message."""
         address, key = self.query_one(ProviderList).on_the_way, self.query_one(HashTable).on_the_way
         if address is not None:
             state = steps.with_provider(state, review, address)

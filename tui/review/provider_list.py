@@ -1,4 +1,4 @@
-"""The providers of the lock file, each with what was found or what is being done."""
+"""The provider list, with each provider's findings or progress."""
 
 from __future__ import annotations
 
@@ -22,22 +22,21 @@ from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.titles import retitle
 
 _ONE_LINE = 48
-"""Cells from which on a provider takes one line instead of two."""
 
 
 class ProviderListing(Struct, frozen=True, kw_only=True):
-    """What the list shows."""
+    """The contents of the provider list."""
 
     providers: tuple[ProviderReview, ...] = ()
     removed: tuple[LockedProvider, ...] = ()
-    """Entries that the base has and the lock file has not; they can be seen, and not selected."""
+    """Providers removed since the base revision. They are listed but cannot be selected."""
     sides: tuple[BaseSide, ...] = ()
     title: str = ""
     subtitle: str = ""
 
 
 class _LaidOut(Struct, frozen=True):
-    """Everything that a provider's lines are drawn from."""
+    """The cache key for a provider's row."""
 
     provider: ProviderReview
     sides: tuple[BaseSide, ...]
@@ -46,7 +45,7 @@ class _LaidOut(Struct, frozen=True):
     longest: int
 
     def is_same(self, other: _LaidOut) -> bool:
-        """Whether the lines would be the same; values that were judged anew are taken for others."""
+        """Compare reviews by identity, so that a re-evaluated provider is always redrawn."""
         return (
             self.provider is other.provider
             and self.sides is other.sides
@@ -55,12 +54,12 @@ class _LaidOut(Struct, frozen=True):
 
 
 class ProviderList(LineList[ProviderAddress]):
-    """A list by provider address; the cursor stays on its provider whatever happens around it."""
+    """A list keyed by provider address, so the cursor follows its provider when the order changes."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "open", "Hashes", show=False)]
 
     class ProviderChosen(Message):
-        """A person moved to a provider; `opened` when they want to see its hashes."""
+        """The user moved to a provider. `opened` is true if they asked to see its hashes."""
 
         def __init__(self, address: ProviderAddress, *, opened: bool) -> None:
             super().__init__()
@@ -70,18 +69,17 @@ class ProviderList(LineList[ProviderAddress]):
     def __init__(self) -> None:
         super().__init__(id="providers")
         self._drawn: dict[ProviderAddress, tuple[_LaidOut, Content]] = {}
-        """What was drawn last of each provider, and what it was drawn from."""
+        """Each provider's last rendered row, with its inputs."""
         self._gone: dict[ProviderAddress, tuple[int, Content]] = {}
-        """The same of entries that were removed, by their width."""
+        """Each removed provider's last rendered row, with its width."""
         self._listing = ProviderListing()
         self._providers: dict[ProviderAddress, ProviderReview] = {}
         self._removed: dict[ProviderAddress, LockedProvider] = {}
         self._progress = Progress()
         self._longest = 0
-        """Cells of the longest name."""
 
     def show(self, listing: ProviderListing, progress: Progress, selected: ProviderAddress | None) -> None:
-        """Show these providers in this order; only what differs is drawn anew."""
+        """Show the providers in order, redrawing only changed rows."""
         self._listing, self._progress = listing, progress
         providers = {provider.address: provider for provider in listing.providers}
         removed = {provider.address: provider for provider in listing.removed}
@@ -94,52 +92,49 @@ class ProviderList(LineList[ProviderAddress]):
 
     @property
     def entry_height(self) -> int:
-        """One line where there is room, else two."""
+        """One line if the pane is wide enough, otherwise two."""
         return 1 if self.line_width > _ONE_LINE else 2
 
     def content_of(self, key: ProviderAddress, width: int) -> Content:
-        """A provider's lines, one cell narrower than the pane."""
+        """Render a provider, leaving a one-cell margin."""
         width = max(1, width - 1)
         if (entry := self._removed.get(key)) is not None:
             if self._gone.get(key, (0,))[0] != width:
                 self._gone[key] = (width, self._draw_removed(entry, width))
             return self._gone[key][1]
         provider = self._providers[key]
-        said = self._progress.of(key).summary if provider.waiting and self._progress.running else ""
-        laid_out = _LaidOut(provider, self._listing.sides, said, width, self._longest)
-        before = self._drawn.get(key)
-        if before is None or not laid_out.is_same(before[0]):
-            self._drawn[key] = before = (laid_out, self._draw(provider, said, width))
-        return before[1]
+        activity = self._progress.of(key).summary if provider.waiting and self._progress.running else ""
+        inputs = _LaidOut(provider, self._listing.sides, activity, width, self._longest)
+        cached = self._drawn.get(key)
+        if cached is None or not inputs.is_same(cached[0]):
+            self._drawn[key] = cached = (inputs, self._draw(provider, activity, width))
+        return cached[1]
 
     def tell(self, key: ProviderAddress, *, opened: bool) -> None:
-        """Tell where a person moved."""
         self.post_message(self.ProviderChosen(key, opened=opened))
 
     def clicked(self, key: ProviderAddress) -> None:
-        """A click opens a provider."""
         self.tell(key, opened=True)
 
     def _draw(self, provider: ProviderReview, said: str, width: int) -> Content:
-        look = of_provider(provider)
-        told = said or ("not audited" if provider.waiting else "")
+        indicator = of_provider(provider)
+        text = said or ("not audited" if provider.waiting else "")
         name_style = "bold" if provider.objected else ""
 
-        def found(room: int) -> str:
-            return shorten(told or describe_findings(provider, self._listing.sides, width=max(1, room)), room)
+        def format_status(available: int) -> str:
+            return shorten(text or describe_findings(provider, self._listing.sides, width=max(1, available)), available)
 
-        return self._laid_out(look, provider.entry, name_style, found, width)
+        return self._laid_out(indicator, provider.entry, name_style, format_status, width)
 
     def _draw_removed(self, entry: LockedProvider, width: int) -> Content:
-        def found(room: int) -> str:
-            return shorten("removed", room)
+        def format_status(available: int) -> str:
+            return shorten("removed", available)
 
-        return self._laid_out(REMOVED, entry, STYLES[Hue.QUIET], found, width)
+        return self._laid_out(REMOVED, entry, STYLES[Hue.QUIET], format_status, width)
 
     def _laid_out(
         self, look: Look, entry: LockedProvider, name_style: str, found: Callable[[int], str], width: int
     ) -> Content:
-        """A provider on one line where there is room, else on two."""
         address, version = entry.address, str(entry.version)
         version = shorten(version, max(6, width // 3))
         if self.entry_height == 1:
@@ -171,7 +166,7 @@ def _one_line(
 
 
 def fitting_name(address: ProviderAddress, width: int) -> str:
-    """The address in `width` cells: without its host where that does not fit; the pane of the hashes has all of it."""
+    """Fit an address in `width` cells, dropping the host if necessary. The hash pane shows the full address."""
     if cells(address.short) <= width:
         return reveal(address.short)
     return shorten_start(f"…/{address.namespace}/{address.type}", width)

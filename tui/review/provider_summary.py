@@ -1,4 +1,4 @@
-"""One or two lines above the hash table: the client's word, who signed, and what each source said."""
+"""The summary above the hash table: authentication result, signing key and source results."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from lockwarden.tui.state.progress import ProviderProgress
 
 _QUIET: Final = STYLES[Hue.QUIET]
 _NAME: Final = 14
-"""Cells that the name of a key keeps, with the gap before it."""
+"""The space reserved for a key's user ID, including the gap before it."""
 _ROOMY: Final = 70
-"""Cells from which on there is room for the name beside a key."""
+"""The minimum width at which the user ID is shown next to the key ID."""
 _WORDS: Final = {
     Summary.SIGNED: ("✓ signed", Hue.GOOD),
     Summary.SIGNING_SKIPPED: ("! signing skipped", Hue.OPEN),
@@ -34,16 +34,16 @@ _WORDS: Final = {
 
 
 def signing_keys(audit: Audit) -> tuple[KeySeen, ...]:
-    """The keys whose signature stands behind what a source listed, each once."""
-    vouching = {
-        judgement.fingerprint
-        for answer in audit.source_answers
-        for signature in answer.signatures
-        for judgement in signature.judgements
-        if judgement.vouches
+    """Return the distinct keys that made an accepted signature."""
+    accepted = {
+        evaluation.fingerprint
+        for result in audit.source_answers
+        for signature in result.signatures
+        for evaluation in signature.judgements
+        if evaluation.vouches
     }
-    seen = {key.fingerprint: key for answer in audit.source_answers for key in answer.keys}
-    return tuple(key for fingerprint, key in seen.items() if fingerprint in vouching)
+    by_fingerprint = {key.fingerprint: key for result in audit.source_answers for key in result.keys}
+    return tuple(key for fingerprint, key in by_fingerprint.items() if fingerprint in accepted)
 
 
 class ProviderSummary(Widget):
@@ -54,12 +54,12 @@ class ProviderSummary(Widget):
     progress: reactive[ProviderProgress] = reactive(ProviderProgress())
 
     def watch_provider(self) -> None:
-        """Lay the screen out anew only where there are more lines to show, or fewer."""
+        """Request a layout only if the number of lines changes."""
         if self.size.height != max(1, self.render().plain.count("\n") + 1):
             self.refresh(layout=True)
 
     def render(self) -> Content:
-        """Two lines on a wide screen, one where every line counts."""
+        """Render two lines on a wide screen and one otherwise."""
         provider = self.provider
         if provider is None:
             return Content("")
@@ -67,17 +67,17 @@ class ProviderSummary(Widget):
         if provider.audit is None:
             return Content.styled(shorten(f"… {self.progress.summary or 'waiting'}", width), _QUIET)
         if self.has_class("-two-lines"):
-            word = _word(provider, provider.audit)
-            first = spaced(word, self._keys(provider.audit, width - word.cell_length - 2))
+            label = _word(provider, provider.audit)
+            first = spaced(label, self._keys(provider.audit, width - label.cell_length - 2))
             return Content("\n").join([first, _sources(provider, provider.audit, width)])
-        word = _word(provider, provider.audit)
-        for_key = 24 if width >= _ROOMY else 10
-        sources = _sources(provider, provider.audit, max(10, width - word.cell_length - for_key - 2))
-        room = width - word.cell_length - sources.cell_length - 4
-        return spaced(word, self._keys(provider.audit, room), sources).truncate(width, ellipsis=True)
+        label = _word(provider, provider.audit)
+        key_width = 24 if width >= _ROOMY else 10
+        sources = _sources(provider, provider.audit, max(10, width - label.cell_length - key_width - 2))
+        available = width - label.cell_length - sources.cell_length - 4
+        return spaced(label, self._keys(provider.audit, available), sources).truncate(width, ellipsis=True)
 
     def _keys(self, audit: Audit, width: int) -> Content:
-        """The key that counts most, as much of it as fits: its ID, what is wrong with it, its name, who trusts it."""
+        """Render as much as fits of the main key's ID, state, user ID and trust. A trusted key is preferred."""
         trusts = {key: key_trust(self.policy, audit.address, key.fingerprint) for key in signing_keys(audit)}
         keys = sorted(trusts, key=lambda key: not trusts[key])
         if not keys or width < 8:
@@ -86,61 +86,68 @@ class ProviderSummary(Widget):
         name = key.user_ids[0] if key.user_ids else "no user ID"
         id_ = fingerprint_groups(key.key_id) if width >= 40 else key.key_id[-8:]
         state = "" if key.state is KeyState.VALID else f"{KEYS[key.state].glyph} {key.state.label}"
-        more = f"+{counted(len(keys) - 1, 'key')}" if len(keys) > 1 else ""
-        room = width - len(id_) - len(state) - len(more) - 2 * (1 + bool(state) + bool(more))
-        trust = _trust(trusts[key], room)
-        room -= trust.cell_length + 2 if trust else 0
+        suffix = f"+{counted(len(keys) - 1, 'key')}" if len(keys) > 1 else ""
+        available = width - len(id_) - len(state) - len(suffix) - 2 * (1 + bool(state) + bool(suffix))
+        trust = _trust(trusts[key], available)
+        available -= trust.cell_length + 2 if trust else 0
         return spaced(
             plain(id_),
-            plain(shorten(name, room), _QUIET) if room > 3 else Content(""),
+            plain(shorten(name, available), _QUIET) if available > 3 else Content(""),
             plain(state, KEYS[key.state].style),
             trust,
-            plain(more, _QUIET),
+            plain(suffix, _QUIET),
         )
 
 
 def _trust(trust: Trust, room: int) -> Content:
-    """What the policy says of the key, beside a name that keeps some room; nothing where no policy speaks of keys."""
+    """Render the key's trust status, leaving room for its user ID. Empty if the policy pins no keys."""
     if trust is None:
         return Content("")
-    long, short, hue = (
+    long, short, color = (
         (f"trusted by {trust}", "trusted", Hue.GOOD) if trust else ("not trusted by the policy", "not trusted", Hue.BAD)
     )
-    told = next((each for each in (long, short) if cells(each) + _NAME <= room), short if cells(short) <= room else "")
-    return plain(told, STYLES[hue])
+    text = next(
+        (candidate for candidate in (long, short) if cells(candidate) + _NAME <= room),
+        short if cells(short) <= room else "",
+    )
+    return plain(text, STYLES[color])
 
 
 def _word(provider: ProviderReview, audit: Audit) -> Content:
-    """What a client would say; but a signature by another key than the policy names is no good news.
+    """Render the result that `init` would report, or an alarm if the signer is not the expected key.
 
-    Nothing where no source answered: a client would install nothing, and have nothing to say of it.
+    Empty if no source responded, since `init` would install nothing.
     """
     if provider.alarmed:
-        text, hue = "✗ signed by another key", Hue.BAD
+        text, color = "✗ signed by another key", Hue.BAD
     elif audit.summary is None:
         return Content("" if audit.source_answers else "? no source")
     else:
-        text, hue = _WORDS[audit.summary]
-    return Content.styled(text, STYLES[hue])
+        text, color = _WORDS[audit.summary]
+    return Content.styled(text, STYLES[color])
 
 
 def _sources(provider: ProviderReview, audit: Audit, width: int) -> Content:
-    """What each source said, and, where there is room, how much of the release was looked at."""
+    """Render each source's result and, if it fits, the number of platforms hashed."""
     parts = []
-    for answer in audit.source_answers:
-        look, word = of_answer(provider, answer)
-        parts.append(Content.assemble(plain(f"{answer.source.id} "), (f"{look.glyph} {word}".rstrip(), look.style)))
-    looked = {
-        facts.platform
+    for source_result in audit.source_answers:
+        indicator, label = of_answer(provider, source_result)
+        parts.append(
+            Content.assemble(
+                plain(f"{source_result.source.id} "), (f"{indicator.glyph} {label}".rstrip(), indicator.style)
+            )
+        )
+    hashed = {
+        package.platform
         for result in audit.source_answers
-        for facts in result.packages
-        if facts.outcome is Outcome.ANSWERED
+        for package in result.packages
+        if package.outcome is Outcome.ANSWERED
     }
-    known: set[object] = set()
-    for answer in audit.source_answers:
-        known |= answer.platforms or frozenset()
-    said = spaced(*parts)
-    platforms = plain(f"{len(looked)} of {counted(len(known), 'platform')} hashed", _QUIET)
-    if known and said.cell_length + platforms.cell_length + 2 <= width:
-        return spaced(said, platforms)
-    return said.truncate(width, ellipsis=True)
+    published: set[object] = set()
+    for source_result in audit.source_answers:
+        published |= source_result.platforms or frozenset()
+    statuses = spaced(*parts)
+    platforms = plain(f"{len(hashed)} of {counted(len(published), 'platform')} hashed", _QUIET)
+    if published and statuses.cell_length + platforms.cell_length + 2 <= width:
+        return spaced(statuses, platforms)
+    return statuses.truncate(width, ellipsis=True)

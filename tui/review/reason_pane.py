@@ -1,4 +1,4 @@
-"""The why-pane: the reasons of the selected hash, or what is known of the selected provider."""
+"""The pane that explains the selected hash or provider."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lockwarden.tui.widgets.titles import retitle
 
 
 class WhyPane(VerticalScroll, can_focus=True):
-    """Sentences laid out for the width of the pane, scrolled with the arrow keys."""
+    """Scrollable text, wrapped to the pane's width."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "scroll_down", "Down", show=False),
@@ -27,18 +27,17 @@ class WhyPane(VerticalScroll, can_focus=True):
     ]
 
     class Opened(Message):
-        """A person wants to see everything about what the pane speaks of."""
+        """The user asked for the full details."""
 
     def __init__(self) -> None:
         super().__init__(id="why")
         self._topic: object = None
 
     def compose(self) -> ComposeResult:
-        """One block of text."""
         yield ProseView()
 
     def show(self, title: Content, topic: object, prose: Prose) -> None:
-        """Speak of `topic`; the place in the text is kept while the topic stays the same."""
+        """Show text about `topic`, keeping the scroll position while the topic is unchanged."""
         retitle(self, title, Content(""))
         self.query_one(ProseView).show(prose)
         if topic != self._topic:
@@ -46,10 +45,9 @@ class WhyPane(VerticalScroll, can_focus=True):
             self.scroll_home(animate=False)
 
     def action_open(self) -> None:
-        """Show everything."""
         self.post_message(self.Opened())
 
     def on_click(self, event: events.Click) -> None:
-        """A double click shows everything."""
+        """Open the details on a double click."""
         if event.chain > 1:
             self.action_open()

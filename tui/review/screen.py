@@ -1,4 +1,4 @@
-"""The review: the answer, the providers, the hashes of one provider, and why they stand as they do."""
+"""The main review screen: status, providers, hashes and reasons."""
 
 from __future__ import annotations
 
@@ -56,12 +56,11 @@ from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import PlaceholderView
 
 _PANES_BESIDE: Final = 70
-"""Cells from which on more than one pane is on the screen."""
 _ACTIONS: Final = frozenset(getattr(key, "action", "").partition("(")[0] for key in REVIEW_BINDINGS)
 
 
 class ReviewScreen(SpeakingScreen):
-    """Shows the app's session through one frozen state; its parts draw, decide, and know what a person has seen."""
+    """Shows the app's session through an immutable view state."""
 
     CSS_PATH = "review.tcss"
     AUTO_FOCUS = "#table"
@@ -84,18 +83,16 @@ class ReviewScreen(SpeakingScreen):
 
     @property
     def session(self) -> Session:
-        """What the app knows now."""
         return self.lockwarden.session
 
     @property
     def review(self) -> Review:
-        """The review; only to be asked for by actions that need one, which `why_not` holds back before."""
+        """The current review. Actions that need it are disabled by `explain_disabled` until it exists."""
         review = self.session.review
         assert review is not None  # noqa: S101
         return review
 
     def compose(self) -> ComposeResult:
-        """The parts from top to bottom."""
         yield AuditProgress(id="title")
         yield AnswerLine(id="answer")
         yield PulseLine(self.lockwarden.audits.moment)
@@ -107,7 +104,6 @@ class ReviewScreen(SpeakingScreen):
         yield Notice()
 
     def on_mount(self) -> None:
-        """Follow the session."""
         header = self.query_one("#title", AuditProgress)
         header.title = self.lockwarden.setup.title or str(self.lockwarden.files.current)
         header.note = self.lockwarden.setup.title_note
@@ -116,10 +112,10 @@ class ReviewScreen(SpeakingScreen):
 
     def _session_changed(self, before: Session, now: Session) -> None:
         if now.review is not None:
-            began_or_ended = before.progress.running != now.progress.running
-            other_file = before.review is None or before.review.lock_file is not now.review.lock_file
-            anew = began_or_ended or other_file or not self.state.order
-            arrange = steps.arranged if anew else steps.settled
+            phase_changed = before.progress.running != now.progress.running
+            file_changed = before.review is None or before.review.lock_file is not now.review.lock_file
+            needs_sort = phase_changed or file_changed or not self.state.order
+            arrange = steps.arranged if needs_sort else steps.settled
             self.set_reactive(ReviewScreen.state, arrange(self.state, now.review))
             self.results_arrived()
         self._drawing.everything(now, self.state)
@@ -130,16 +126,16 @@ class ReviewScreen(SpeakingScreen):
         self.refresh_bindings()
 
     def _open_conflict(self) -> None:
-        """Show both sides of a lock file in conflict in the place of what says so."""
+        """Open the conflict screen over the conflict placeholder."""
         if self.lockwarden.setup.conflicts is not None and self.app.screen is self:
             self.action_resolve()
 
     def results_arrived(self) -> None:
-        """Note that results came in, so that rows may differ from what a person has seen."""
+        """Notify the input guard that rows may have changed."""
         self.attention.results_arrived(self.session.review, self.state.hash)
 
     def on_screen_resume(self) -> None:
-        """What came in under another screen can be seen from now on."""
+        """Treat results that arrived behind another screen as new."""
         self.results_arrived()
 
     def _focus_after_placeholder(self, now: Session) -> None:
@@ -149,7 +145,7 @@ class ReviewScreen(SpeakingScreen):
             self.call_after_refresh(self.focus_pane)
 
     def watch_state(self, before: ReviewState, now: ReviewState) -> None:
-        """Draw what differs. A person did this, so it is what they aim at."""
+        """Redraw after user navigation, and record the selection as intentional."""
         self.attention.moved(now.hash)
         review = self.session.review
         if review is None or not self.is_mounted:
@@ -160,18 +156,16 @@ class ReviewScreen(SpeakingScreen):
         self.refresh_bindings()
 
     def on_resize(self) -> None:
-        """Draw anew for another width."""
         if self.session.review is not None and self.session.placeholder is None:
             self._drawing.hashes(self.session, self.session.review, self.state)
 
     def notice_a_person(self) -> None:
-        """A key or a click: from now on nothing else moves the selection, and the last message goes away."""
+        """Stop moving the selection automatically and dismiss the last message."""
         if self.state.order and not self.state.touched:
             self.set_reactive(ReviewScreen.state, replace(self.state, touched=True))
         super().notice_a_person()
 
     def why_not(self, action: str) -> str:
-        """Why the action does nothing now, in a sentence of our own; empty when it does something."""
         name = action.partition("(")[0]
         if name == "browse" and not availability.why_not(name, self.session, self.state):
             return "" if self.links else "no address of the web is known of this"
@@ -183,13 +177,12 @@ class ReviewScreen(SpeakingScreen):
         return availability.why_not(name, self.session, self.state) if name in _ACTIONS else ""
 
     def show(self, chosen: Filter) -> None:
-        """Show only what the filter lets through."""
         if self.session.review is not None:
             self.state = steps.with_filter(self.state, self.session.review, chosen)
 
     @property
     def destinations(self) -> tuple[tuple[str, ProviderAddress], ...]:
-        """What each provider of the lock file is called, and its address."""
+        """The display name and address of each provider."""
         review = self.session.review
         if review is None or self.session.placeholder is not None:
             return ()
@@ -199,15 +192,15 @@ class ReviewScreen(SpeakingScreen):
         )
 
     def go_to(self, address: ProviderAddress) -> None:
-        """Show this provider's hashes; a filter, or a list of changes only, that hides it is given up."""
+        """Select a provider, clearing any filter that hides it."""
         if self.session.review is not None:
             self.state = steps.gone_to(self.state, self.review, address)
             self.focus_pane()
 
-    # Deciding
+    # Decisions
 
     def action_decide(self) -> None:
-        """Go round the decisions of the selected hash, or of the marked range."""
+        """Cycle the decision for the selected hash or marked range."""
         self._catch_up()
         self._deciding.decide(self.review, self.state)
 
@@ -218,36 +211,34 @@ class ReviewScreen(SpeakingScreen):
             self.state = self._panes.caught_up(self.state, review)
 
     def action_accept(self) -> None:
-        """Accept what is suggested for the selected provider."""
+        """Accept the suggestions for the selected provider."""
         self._catch_up()
         self._deciding.accept(self.review, self.state)
 
     def action_accept_all(self) -> None:
-        """Accept what is suggested for every provider."""
+        """Accept the suggestions for all providers."""
         self._deciding.accept_all(self.review, self.state)
 
     def action_undo(self) -> None:
-        """Take the last decision back; where none is left, the last write, after a look at the difference."""
+        """Undo the last decision or, if there is none, offer to revert the last write."""
         if self.session.undoes is Undo.DECISION:
             self._deciding.undo(self.review)
         else:
             open_step_back(self)
 
     def action_redo(self) -> None:
-        """Make the decision again that was taken back."""
         self._deciding.redo(self.review)
 
     def action_mark(self) -> None:
-        """Begin a range, or give it up."""
+        """Start or clear a marked range."""
         self._catch_up()
         self.state = steps.with_mark(self.state)
 
     def give_up_marks(self) -> None:
-        """Mean the selected hash alone."""
         if self.state.anchor is not None:
             self.state = steps.without_marks(self.state)
 
-    # Moving and looking
+    # Navigation
 
     def action_finding(self, step: int) -> None:
         """Go to the next or the previous finding."""
@@ -267,58 +258,54 @@ class ReviewScreen(SpeakingScreen):
         self.focus_pane()
 
     def focus_pane(self) -> None:
-        """Put the focus where the state says it is."""
+        """Focus the pane recorded in the view state."""
         self._panes.take_keys(self.state.pane)
 
     def action_detail(self) -> None:
-        """Open everything about the selected hash or provider."""
+        """Open the details of the selected hash or provider."""
         self._catch_up()
         self.app.push_screen(DetailScreen(self))
 
     def action_about(self) -> None:
-        """Open everything about the selected provider and the lock file, whatever is in the why-pane."""
+        """Open the details of the provider and lock file, even if a hash is selected."""
         self.app.push_screen(DetailScreen(self, about_provider=True))
 
     def action_copy(self) -> None:
-        """Copy the whole hash."""
         self._catch_up()
         if self.state.hash is not None:
             self.app.copy_to_clipboard(self.state.hash.hash)
             self.say(f"copied {reveal(self.state.hash.hash)}")
 
     def action_browse(self) -> None:
-        """Open an address of the selected hash or provider; which one is asked where there are several."""
+        """Open the selection's URL, prompting if there are several."""
         self._catch_up()
         browse(self, self.links)
 
     @property
     def links(self) -> tuple[tuple[str, str], ...]:
-        """The addresses behind what is selected, each with what it is."""
+        """The (label, URL) pairs for the selection."""
         return links_of_selected(self.state, self.review)
 
     def action_edit(self) -> None:
-        """Open the lock file in the operator's editor, where the selected hash or provider stands."""
+        """Open the lock file in the user's editor at the selected line."""
         self._catch_up()
-        shown = None if self.session.placeholder is not None else self.session.review
-        line = 1 if shown is None else steps.selected_line(self.state, shown)
+        review = None if self.session.placeholder is not None else self.session.review
+        line = 1 if review is None else steps.selected_line(self.state, review)
         self.lockwarden.outside.edit(self.lockwarden.files.current, line)
 
     def action_export(self) -> None:
-        """Export the review, once it is said to which file."""
         open_export(self, "this review", lambda: (self.lockwarden.files.current,))
 
     def action_filter(self) -> None:
-        """Open the filter."""
         self._filter_line.open()
 
     def action_help(self) -> None:
-        """Show all keys."""
         self.app.push_screen(HelpScreen(self))
 
     def action_back(self) -> None:
-        """Back out one step: the filter's line, the mark, the audit, the filter, the pane.
+        """Dismiss the first that applies: filter input, marked range, running audit, filter or pane.
 
-        Where several files are reviewed, the audit belongs to all of them, and behind the last step is their list.
+        With several files the audit is shared and keeps running, and the last step returns to the file list.
         """
         several = self.lockwarden.files.several
         if isinstance(self.focused, Input):
@@ -335,71 +322,63 @@ class ReviewScreen(SpeakingScreen):
             self.dismiss(None)
 
     def _close_filter(self, *, keep: bool) -> None:
-        """Leave the filter's line, with the filter or without."""
+        """Close the filter input, keeping or clearing the filter."""
         if not keep:
             self._filter_line.clear()
             self.show(NO_FILTER)
         self.focus_pane()
         self._filter_line.stay(shown=bool(self.state.filter.text))
 
-    # Sources, writing, leaving
+    # Other screens, writing and quitting
 
     def action_sources(self) -> None:
-        """Choose sources and platforms."""
         open_sources(self, self.state.provider)
 
     def action_ask_again(self) -> None:
-        """Audit again; where there is no review, read the lock file again."""
+        """Re-run the audit, reloading the lock file if it is unreadable or stale."""
         if self.session.review is None or self.session.placeholder is not None or self.session.stale:
             self.lockwarden.audits.open_selected()
         else:
             self.lockwarden.audits.start()
 
     def action_keys(self) -> None:
-        """Look at the signing keys."""
         self.app.push_screen(SigningKeysScreen(self.state.provider))
 
     def action_modules(self) -> None:
-        """Look at the module calls beside the lock file."""
         open_modules(self)
 
     def action_resolve(self) -> None:
-        """Look at both sides of a lock file in conflict."""
         open_conflict(self)
 
     def action_coverage(self) -> None:
-        """See where a client would install with this lock file."""
         open_coverage(self, self.state)
 
     def action_base(self) -> None:
-        """Choose the revision that the lock file is compared with."""
         open_bases(self, self.review.lock_file)
 
     def action_changes_only(self) -> None:
-        """Show what the change touches, or everything."""
+        """Toggle between changed providers and all providers."""
         self.state = steps.with_changes_only(self.state, self.review)
 
     def action_record(self) -> None:
-        """Record that the selected hash, or the marked range, is accepted."""
+        """Record an approval for the selected hash or marked range."""
         self._catch_up()
         self._deciding.record(self.review, self.state)
 
     def action_diff(self) -> None:
-        """Look at what the decisions change."""
         open_diff(self, writing=False)
 
     def action_write(self) -> None:
-        """Write, after a look at the difference."""
         open_diff(self, writing=True)
 
     async def action_leave(self) -> None:
-        """Leave, to the list of files if there is one; else it asks when decisions would be lost."""
+        """Return to the file list if there is one, otherwise quit."""
         if self.lockwarden.files.several:
             self.dismiss(None)
         else:
             await self.app.run_action("app.quit")
 
-    # What the widgets tell
+    # Widget messages
 
     @on(ProviderList.ProviderChosen)
     def _provider_chosen(self, event: ProviderList.ProviderChosen) -> None:
@@ -427,18 +406,18 @@ class ReviewScreen(SpeakingScreen):
 
     @on(Input.Changed, "#filter")
     def _filter_typed(self, event: Input.Changed) -> None:
-        typed = parse_filter(event.value)
-        if typed != self.state.filter:
-            self.show(replace(typed, text=event.value.strip()))
+        row_filter = parse_filter(event.value)
+        if row_filter != self.state.filter:
+            self.show(replace(row_filter, text=event.value.strip()))
 
     @on(Input.Submitted, "#filter")
     def _filter_submitted(self) -> None:
-        """Leave the line, unless something in it means nothing: it is put right there, and must not act as keys."""
+        """Close the input unless the filter is invalid, so that typed corrections do not trigger shortcuts."""
         if not self.state.filter.problem:
             self._close_filter(keep=True)
 
     def on_descendant_focus(self, event: events.DescendantFocus) -> None:
-        """Follow the focus, however it got where it is."""
+        """Record the focused pane in the view state."""
         pane = pane_of(event.widget)
         if pane is not None and pane is not self.state.pane:
             self.state = steps.with_pane(self.state, pane)
@@ -449,5 +428,5 @@ def _in_conflict(session: Session) -> bool:
 
 
 def _listed_by(now: ReviewState) -> tuple[object, ...]:
-    """What decides which providers are listed, and how."""
+    """Return the parts of the state that affect the provider list."""
     return (now.order, now.filter, now.provider, now.everything)

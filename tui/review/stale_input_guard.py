@@ -1,4 +1,4 @@
-"""What a person has had time to see of the review, so that a key decides of nothing that came in beneath it."""
+"""Prevent a key press from acting on results that arrived too recently for the user to see."""
 
 from __future__ import annotations
 
@@ -17,40 +17,37 @@ JUST_CHANGED: Final = "this has changed just now, so nothing was decided: look a
 
 
 class Attention:
-    """Follows what is on a review screen, and for how long."""
+    """Tracks which results have been on screen long enough to act on."""
 
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
         self.seen: Review | None = None
-        """The review that a person has had time to see; a key that decides goes by this one."""
+        """The latest review that the user has had time to see."""
         self._aimed: HashKey | None = None
-        """The hash that was selected then, or that a person has selected since."""
+        """The hash selected in that review, or selected by the user since."""
         self._selected: HashKey | None = None
 
     def moved(self, selected: HashKey | None) -> None:
-        """A person has selected a hash, so it is what they aim at."""
+        """Record a selection made by the user."""
         self._aimed = self._selected = selected
 
     def results_arrived(self, review: Review | None, selected: HashKey | None) -> None:
-        """Note that results have come in, so that rows may differ from what a person has seen.
-
-        They count as seen once they were on the screen for `REACTION` seconds.
-        """
+        """Schedule new results to be marked as seen after the reaction time."""
         self._selected = selected
-        see = partial(self._see, review, selected)
+        mark_seen = partial(self._see, review, selected)
         if reaction := app_of(self._screen).reaction:
-            self._screen.set_timer(reaction, see)
+            self._screen.set_timer(reaction, mark_seen)
         else:
-            self._screen.call_after_refresh(see)
+            self._screen.call_after_refresh(mark_seen)
 
     def _see(self, review: Review | None, selected: HashKey | None) -> None:
-        # What lies under another screen, such as the palette, nobody sees. A detail shows what lies under it.
-        above = self._screen.app.screen
-        if above is self._screen or isinstance(above, DetailScreen):
+        # Results behind another screen are not visible, except through the detail screen.
+        active_screen = self._screen.app.screen
+        if active_screen is self._screen or isinstance(active_screen, DetailScreen):
             self.seen = review
             if selected == self._selected:
                 self._aimed = selected
 
     def stands_as_seen(self, now: Review, *keys: HashKey) -> bool:
-        """Whether a person has had time to see these hashes as they stand, so that a key is meant for them."""
+        """Return True if the user has had time to see the current results for these hashes."""
         return self._aimed == self._selected and as_seen(self.seen, now, keys)

@@ -1,7 +1,4 @@
-"""The answer first: whether to commit, in words, with the counts that lead there.
-
-Each count can be chosen: it filters, or opens what it counts.
-"""
+"""The review's status line, with clickable counts that apply a filter or open details."""
 
 from __future__ import annotations
 
@@ -26,57 +23,56 @@ _GAP = 2
 
 
 class AnswerText(Struct, frozen=True):
-    """What the line says."""
+    """The contents of the status line."""
 
     words: str = "Reading the lock file"
     hue: Hue = Hue.QUIET
     counts: Form = ()
     chosen: Filter = NO_FILTER
-    """What the review is filtered by."""
 
 
 class AnswerLine(Widget):
-    """One line where there is room, two on a narrow screen. A word of a verdict is never cut."""
+    """Uses a second line on a narrow screen rather than truncating a verdict."""
 
     answer: reactive[AnswerText] = reactive(AnswerText())
 
     class CountChosen(Message):
-        """A count was chosen, to show only what it counts."""
+        """The user clicked a count that applies a filter."""
 
         def __init__(self, chosen: Filter) -> None:
             super().__init__()
             self.chosen = chosen
 
     class CountOpened(Message):
-        """A count was chosen that an action of the review tells more of."""
+        """The user clicked a count that runs an action."""
 
         def __init__(self, action: str) -> None:
             super().__init__()
             self.action = action
 
     def render(self) -> Content:
-        """The words, then the fullest form of the counts that fits."""
+        """Render the status, followed by the longest variant of the counts that fits."""
         width = self.size.width - 2
-        words = Content.styled(self.answer.words, f"bold {STYLES[self.answer.hue]}".strip())
-        shorter = forms(self.answer.counts)
-        for form in shorter[:ON_ONE_LINE]:
-            if words.cell_length + _GAP + width_of(form) <= width:
-                return spaced(words, self._render_counts(form), gap=_GAP)
-        whole = shorter[:ON_ONE_LINE]
-        fitting = next((form for form in whole if width_of(form) <= width), None)
+        label = Content.styled(self.answer.words, f"bold {STYLES[self.answer.hue]}".strip())
+        variants = forms(self.answer.counts)
+        for variant in variants[:ON_ONE_LINE]:
+            if label.cell_length + _GAP + width_of(variant) <= width:
+                return spaced(label, self._render_counts(variant), gap=_GAP)
+        complete = variants[:ON_ONE_LINE]
+        fitting = next((variant for variant in complete if width_of(variant) <= width), None)
         if fitting is not None:
-            return Content("\n").join([words, self._render_counts(fitting)])
-        return Content("\n").join([words, self._render_most(whole[-1], shorter[ON_ONE_LINE:], width)])
+            return Content("\n").join([label, self._render_counts(fitting)])
+        return Content("\n").join([label, self._render_most(complete[-1], variants[ON_ONE_LINE:], width)])
 
     def _render_most(self, whole: Form, shorter: Sequence[Form], width: int) -> Content:
-        """The fullest of the forms that lack something, with a sign that they do where it costs no other count."""
-        fitting = next((form for form in shorter if width_of(form) <= width), shorter[-1])
-        more = Content.styled("…", "$text-muted") if len(fitting) < len(whole) else Content("")
+        """Render the longest partial variant that fits, with an ellipsis if there is room for one."""
+        fitting = next((variant for variant in shorter if width_of(variant) <= width), shorter[-1])
+        ellipsis = Content.styled("…", "$text-muted") if len(fitting) < len(whole) else Content("")
         gap = min(_GAP, width - width_of(fitting) - 1)
-        return spaced(self._render_counts(fitting), more, gap=gap) if gap > 0 else self._render_counts(fitting)
+        return spaced(self._render_counts(fitting), ellipsis, gap=gap) if gap > 0 else self._render_counts(fitting)
 
     def watch_answer(self) -> None:
-        """Lay the screen out anew only where the words and counts take another number of lines."""
+        """Request a layout only if the number of lines changes."""
         if self.render().plain.count("\n") + 1 != self.size.height:
             self.refresh(layout=True)
 
@@ -84,23 +80,25 @@ class AnswerLine(Widget):
         return spaced(*(_render_count(count, self.answer.chosen) for count in form), gap=_GAP)
 
     def on_click(self, event: events.Click) -> None:
-        """Choose the count that was clicked."""
-        if chosen := event.style.meta.get(_CHOSEN):
-            self.post_message(self.CountChosen(parse_filter(chosen)))
+        """Post the clicked count's filter or action."""
+        if query := event.style.meta.get(_CHOSEN):
+            self.post_message(self.CountChosen(parse_filter(query)))
         elif action := event.style.meta.get(_OPENED):
             self.post_message(self.CountOpened(action))
 
 
 def width_of(form: Form) -> int:
-    """The cells that the counts take beside each other."""
+    """Return the total width of the counts in cells."""
     return sum(cells(count.text) + _GAP for count in form) - (_GAP if form else 0)
 
 
 def _render_count(count: Count, chosen: Filter) -> Content:
-    """A count with its glyph, which filters when it is clicked, drawn the other way round while it does."""
+    """Render a clickable count, in reverse video while its filter is active."""
     if not count.filter:
-        told = Content.styled(count.text, count.look.style)
-        return told.stylize(Style.from_meta({_OPENED: count.opens})) if count.opens else told
-    own = parse_filter(count.filter)
-    told = Content.styled(count.text, f"{count.look.style} {'reverse' if chosen.is_within(own) else ''}".strip())
-    return told.stylize(Style.from_meta({_CHOSEN: count.filter}))
+        content = Content.styled(count.text, count.look.style)
+        return content.stylize(Style.from_meta({_OPENED: count.opens})) if count.opens else content
+    count_filter = parse_filter(count.filter)
+    content = Content.styled(
+        count.text, f"{count.look.style} {'reverse' if chosen.is_within(count_filter) else ''}".strip()
+    )
+    return content.stylize(Style.from_meta({_CHOSEN: count.filter}))

@@ -1,1 +1,1 @@
-"""One module and one stylesheet a screen."""
+"""Shared screens, dialogs and key bindings."""

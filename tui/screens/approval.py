@@ -1,4 +1,4 @@
-"""Why some hashes are accepted although nothing vouches for them, and for how long: what is asked before a record."""
+"""The dialog that collects the reason and expiry date of an approval."""
 
 from __future__ import annotations
 
@@ -32,16 +32,16 @@ _ALARMED: Final = "The signing key has changed. A record does not make that any 
 
 
 class ApprovalDraft(Struct, frozen=True, kw_only=True):
-    """What a person says beside the hashes themselves."""
+    """The values entered in the dialog."""
 
     reason: str
     until: date | None
     by: str
-    """Who accepts: by git's settings, or as it was typed."""
+    """The approver, from Git's configuration or as entered."""
 
 
 class ApprovalScreen(ModalScreen[ApprovalDraft]):
-    """Ends with the draft; with None when it was given up."""
+    """Returns the draft, or None if cancelled."""
 
     CSS_PATH = "approval.tcss"
     AUTO_FOCUS = "#reason"
@@ -53,8 +53,9 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
     def __init__(
         self, provider: ProviderReview, rows: tuple[HashRow, ...], *, today: date, who: Callable[[], str]
     ) -> None:
-        """`today`, in UTC, is the first day that a record can hold until; where `who`, which blocks, gives nothing, a
-        name is asked for.
+        """`today` (UTC) is the earliest valid expiry date.
+
+        `get_identity` blocks. If it returns an empty string, the user is prompted for a name.
         """
         super().__init__()
         self._provider = provider
@@ -62,11 +63,10 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         self._today = today
         self._who = who
         self._by: str | None = None
-        """None while git is asked: what is typed meanwhile belongs into the form, and never to the keys below it."""
+        """None while Git is being queried. The dialog opens first so that early typing cannot trigger shortcuts."""
         self._finishing = False
 
     def compose(self) -> ComposeResult:
-        """The hashes whole, two lines to fill in, and the answers, the safe one first."""
         with Vertical(id="question"):
             yield Static(plain("Record an approval", "bold"), markup=False)
             with VerticalScroll(id="hashes", can_focus=False):
@@ -87,9 +87,9 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
                 yield Button("Look at the record", id="look")
 
     def on_mount(self) -> None:
-        """Name the hashes, none of them cut."""
-        for each in self.query(Input):
-            each.cursor_blink = False
+        """Show the full hashes and start looking up the user's identity."""
+        for field in self.query(Input):
+            field.cursor_blink = False
         for hidden in ("#problem", "#nobody", "#name"):
             self.query_one(hidden).display = False
         self._find_who()
@@ -97,7 +97,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
 
     @work(group="who", exit_on_error=False)
     async def _find_who(self) -> None:
-        """Ask git who the operator is, and for a name where it does not know."""
+        """Read the user's identity from Git, and show the name field if it is not set."""
         self._by = await asyncio.to_thread(self._who)
         if not self._by:
             self.query_one("#nobody").display = self.query_one("#name").display = True
@@ -110,18 +110,20 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         name = f"{provider_name(self._provider.address)} {self._provider.entry.version}"
         yield from hanging(Content(""), plain(name), width)
         for row in self._rows:
-            look, word = of_row(row)
-            yield from hanging(Content.styled(f"{look.glyph} {word} ", look.style), plain(row.hash.text), width)
+            indicator, label = of_row(row)
+            yield from hanging(
+                Content.styled(f"{indicator.glyph} {label} ", indicator.style), plain(row.hash.text), width
+            )
         if self._provider.alarmed:
             yield from hanging(Content(""), plain(_ALARMED, "$text-error"), width)
 
     @on(Input.Submitted)
     def _submitted(self, event: Input.Submitted) -> None:
-        following = {"by": "#reason", "reason": "#until"}.get(event.input.id or "")
-        if following is None:
+        next_field = {"by": "#reason", "reason": "#until"}.get(event.input.id or "")
+        if next_field is None:
             self._finish()
         else:
-            self.query_one(following, Input).focus()
+            self.query_one(next_field, Input).focus()
 
     @on(Button.Pressed)
     def _pressed(self, event: Button.Pressed) -> None:
@@ -150,13 +152,12 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
             self.dismiss(ApprovalDraft(reason=reason, until=until, by=by))
 
     def _complain(self, problem: str, where: str) -> None:
-        told = self.query_one("#problem", Static)
-        told.update(plain(problem, "$text-warning"))
-        told.display = True
+        widget = self.query_one("#problem", Static)
+        widget.update(plain(problem, "$text-warning"))
+        widget.display = True
         self.query_one(where, Input).focus()
 
     def action_give_up(self) -> None:
-        """Go back without a record."""
         self.dismiss(None)
 
 

@@ -1,4 +1,4 @@
-"""Which revision the lock file is compared with: branches, its own recent revisions, or any that is typed."""
+"""The dialog for choosing a base revision from branches, recent commits or free text."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.picker import VimList
 
 _NOTHING: Final = "-"
-"""The name of the line that compares with nothing; no revision can be called so."""
+"""The option ID for disabling the comparison. It is not a valid revision name."""
 _HEAD: Final = "HEAD"
 
 
 class BasesScreen(ModalScreen[str]):
-    """Ends with the name of a revision, the empty text for none, or None when nothing is to change."""
+    """Returns a revision name, an empty string for no base, or None if cancelled."""
 
     CSS_PATH = "bases.tcss"
     AUTO_FOCUS = "#revisions"
@@ -45,11 +45,10 @@ class BasesScreen(ModalScreen[str]):
         self._lock_file = lock_file
         self._base = base
         self._asked = False
-        """Whether git has said what there is, so that the cursor has its place."""
+        """Whether Git has responded, so the cursor can be placed."""
         self._found: tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]] = ((), ())
 
     def compose(self) -> ComposeResult:
-        """The revisions, a line for any other, and the way back."""
         with Vertical(id="question"):
             yield Static(plain("Compare the lock file with", "bold"), markup=False)
             yield VimList(id="revisions", markup=False, compact=True)
@@ -61,7 +60,7 @@ class BasesScreen(ModalScreen[str]):
                 yield Button("Cancel", id="cancel")
 
     def on_mount(self) -> None:
-        """Ask git, which may take a moment."""
+        """Load the revisions in the background."""
         self.query_one("#revision", Input).cursor_blink = False
         self._show_message(plain("Asking git …", QUIET))
         self._load()
@@ -83,14 +82,10 @@ class BasesScreen(ModalScreen[str]):
         self._show()
 
     def on_resize(self) -> None:
-        """Lay the lines out anew for another width."""
         self.call_after_refresh(self._show)
 
     def _show(self) -> None:
-        """Show the revisions. The one in force comes first, so that enter changes nothing.
-
-        Against HEAD one sees what is not committed yet.
-        """
+        """List the revisions with the current base highlighted, so that Enter changes nothing."""
         revisions = self.query_one("#revisions", VimList)
         width = max(20, self.query_one("#question").scrollable_content_region.width - 2)
         suggestions, past = self._found
@@ -105,16 +100,18 @@ class BasesScreen(ModalScreen[str]):
         rows |= {revision.revision.id: _row(revision.revision, revision.revision.subject, width) for revision in past}
         if self._base and self._base not in rows:
             rows = {self._base: _line(self._base, "", "what it is compared with now", width), **rows}
-        at = revisions.highlighted
+        index = revisions.highlighted
         revisions.set_options(Option(row, id=name) for name, row in rows.items())
         if rows:
             names = list(rows)
-            revisions.highlighted = at if at is not None else names.index(self._base) if self._base in names else 0
+            revisions.highlighted = (
+                index if index is not None else names.index(self._base) if self._base in names else 0
+            )
 
     def _show_message(self, told: Content) -> None:
-        where = self.query_one("#told", Static)
-        where.update(told)
-        where.display = bool(told)
+        widget = self.query_one("#told", Static)
+        widget.update(told)
+        widget.display = bool(told)
 
     @on(OptionList.OptionSelected)
     def _chosen(self, event: OptionList.OptionSelected) -> None:
@@ -130,7 +127,6 @@ class BasesScreen(ModalScreen[str]):
         self.dismiss(None)
 
     def action_give_up(self) -> None:
-        """Go back without a change."""
         self.dismiss(None)
 
 
@@ -140,6 +136,5 @@ def _row(revision: Revision, told: str, width: int) -> Content:
 
 
 def _line(name: str, day: str, told: str, width: int) -> Content:
-    """One revision on a line: its name, the day, and what it is."""
     head = spaced(plain(shorten(name, 24), "bold"), plain(day, QUIET))
     return spaced(head, plain(shorten(told, max(1, width - head.cell_length - 2))))

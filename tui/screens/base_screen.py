@@ -1,4 +1,4 @@
-"""A screen that dims keys which mean nothing now, says why when one of them is pressed, and tells what was done."""
+"""The base class for screens with status messages and actions that can be disabled."""
 
 from __future__ import annotations
 
@@ -13,45 +13,44 @@ from lockwarden.tui.widgets.notice import Notice
 
 
 def fit_at_once(screen: Screen[None]) -> None:
-    """Give a screen the class of the width that it opens at. Textual does so once it is painted, and paints it anew."""
+    """Set the breakpoint class before the first paint. Textual sets it afterwards, which costs a repaint."""
     width = screen.app.size.width
-    names = [name for least, name in sorted(screen.app.HORIZONTAL_BREAKPOINTS or ()) if width >= least]
+    names = [name for min_width, name in sorted(screen.app.HORIZONTAL_BREAKPOINTS or ()) if width >= min_width]
     screen.add_class(*names[-1:], update=False)
 
 
 class SpeakingScreen(Screen[None]):
-    """Its last widgets are a `KeyLine` and a `Notice`. Which of its keys do nothing now, each screen says itself."""
+    """Subclasses compose a `KeyFooter` and a `Notice` last, and override `explain_disabled`."""
 
     focused: Reactive[Widget | None] = Reactive(None, repaint=False)
-    """What takes the keys. For another one Textual paints all of a screen anew, and both widgets do so themselves."""
+    """Redeclared to avoid a full repaint on focus changes. The affected widgets repaint themselves."""
 
     def __init__(self) -> None:
         super().__init__()
         self._refused = ("", "")
-        """The action of which it is said that it does nothing now, and why; empty when something else is said."""
+        """The disabled action and reason currently displayed, or empty strings."""
         fit_at_once(self)
 
     @property
     def lockwarden(self) -> ReviewApp:
-        """The app, by its type."""
         return app_of(self)
 
     def why_not(self, action: str) -> str:  # noqa: ARG002 - for those with keys that do nothing at times
-        """Why the action does nothing now, with keys as ⟨undo⟩; empty when it does something."""
+        """Return why an action is disabled, or an empty string. May contain key placeholders such as ⟨undo⟩."""
         return ""
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:  # noqa: ARG002
-        """Dim what means nothing now; it stays visible, and pressing it says why."""
+        """Dim disabled actions instead of hiding them."""
         return None if self.why_not(action) else True
 
     def takes(self, event: events.Key) -> bool:
-        """Whether a key is none: one that is dimmed, of which it is said why, or what a screen has of its own.
+        """Consume the key of a disabled action and show the reason. Return True if the key was consumed.
 
-        It is asked for each key once the one before has done what it does.
+        Called for each key after the previous key's action has finished.
         """
-        own = self._bindings.key_to_bindings.get(event.key, ())
-        if not self.lockwarden.setup.look.keymap and not any(self.why_not(each.action) for each in own):
-            return False  # finding out what every key does now takes longer than what the key does
+        bindings = self._bindings.key_to_bindings.get(event.key, ())
+        if not self.lockwarden.setup.look.keymap and not any(self.why_not(binding.action) for binding in bindings):
+            return False  # Computing `active_bindings` is slower than most actions.
         active = self.active_bindings.get(event.key)
         if active is None or active.enabled or not (reason := self.why_not(active.binding.action)):
             return False
@@ -59,40 +58,38 @@ class SpeakingScreen(Screen[None]):
         return True
 
     async def perform(self, action: str) -> None:
-        """Do what a key would do, from the palette."""
+        """Run an action, or show why it is disabled."""
         if reason := self.why_not(action):
             self._refuse(action, reason)
         else:
             await self.run_action(action)
 
     def _refuse(self, action: str, reason: str) -> None:
-        """Say why an action does nothing, for as long as that is true."""
         self.say(with_keys(on_screen(reason)))
         self._refused = (action, reason)
 
     def refresh_bindings(self) -> None:
-        """Something has changed: dim what means nothing now, and take a reason back that holds no more."""
+        """Update the footer and dismiss a reason that no longer applies."""
         super().refresh_bindings()
         action, reason = self._refused
         if action and self.why_not(action) != reason:
             self.hide_message()
 
     def say(self, sentence: str) -> None:
-        """Tell something short in the last line until the next key; a screen that is coming or going has none."""
+        """Show a message in the footer until the next key. Ignored while the screen is opening or closing."""
         self._refused = ("", "")
         for line in self.query(Notice):
             line.say(sentence)
 
     def notice_a_person(self) -> None:
-        """A key or a click: the last message goes away."""
+        """Dismiss the last message on a key press or click."""
         self.hide_message()
 
     def hide_message(self) -> None:
-        """The last message is over."""
         self._refused = ("", "")
         self.query_one(Notice).hide()
 
     def on_resize(self) -> None:
-        """Tell the last message in as many lines as it needs now."""
+        """Fit the current message to the new width."""
         for line in self.query(Notice):
             line.fit()

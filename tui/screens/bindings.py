@@ -1,6 +1,6 @@
-"""The keys of the screens: what they do, their words for the key line, their sentences for help and palette.
+"""Key bindings with their footer labels and help text.
 
-The ids are public, so that a keymap can put an action on another key.
+Binding IDs are public: users' keymaps refer to them.
 """
 
 from __future__ import annotations
@@ -30,9 +30,9 @@ def _key(key: str, action: str, word: str, group: Binding.Group, tooltip: str, *
 
 
 def help_key(screen: str, *, show: bool = True) -> Binding:
-    """The keys for help of a screen that has no list of keys of its own."""
-    sentence = "Show all keys and what the words mean"
-    return Binding("question_mark,f1", "app.help", "Help", show=show, id=f"{screen}.help", tooltip=sentence)
+    """Return the help binding for a screen that has no binding list in this module."""
+    tooltip = "Show all keys and what the words mean"
+    return Binding("question_mark,f1", "app.help", "Help", show=show, id=f"{screen}.help", tooltip=tooltip)
 
 
 REVIEW_BINDINGS: Final = [
@@ -75,7 +75,7 @@ REVIEW_BINDINGS: Final = [
 def _own(
     screen: str, group: Binding.Group, key: str, action: str, word: str, tooltip: str, *, name: str = ""
 ) -> Binding:
-    """A key of one other screen; with a `name` of its own where several keys do the same to something else."""
+    """Return a binding for another screen. Pass `name` when several bindings share an action."""
     return Binding(key, action, word, id=f"{screen}.{name or action.partition('(')[0]}", tooltip=tooltip, group=group)
 
 

@@ -1,4 +1,4 @@
-"""Giving up what runs: what has run for a while is asked about first, since its work would be lost."""
+"""Cancel background work, prompting first if it has been running for a while."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ _TEXT: Final = "What is known stays, and asking again begins with what is kept. 
 
 
 def cancel_audit(screen: SpeakingScreen) -> None:
-    """Give the running audit up, once a person has said so where it has run for a while."""
+    """Cancel the running audit, after confirmation if necessary."""
     app = screen.lockwarden
-    run = app.audits.begun_at
+    started_at = app.audits.begun_at
 
     def cancel() -> None:
         app.audits.cancel()
         screen.say(with_keys("cancelled; what is known stays, ⟨ask again⟩ asks again"))
 
-    def runs_on() -> bool:
-        # Another audit may have begun, or this one ended, while the question stood.
-        return app.session.progress.running and app.audits.begun_at == run
+    def is_still_running() -> bool:
+        # The audit may have finished or been replaced while the dialog was open.
+        return app.session.progress.running and app.audits.begun_at == started_at
 
-    once_cancelling_is_confirmed(screen, "Cancel the running audit?", run, runs_on, cancel)
+    once_cancelling_is_confirmed(screen, "Cancel the running audit?", started_at, is_still_running, cancel)
 
 
 def once_cancelling_is_confirmed(
@@ -38,9 +38,9 @@ def once_cancelling_is_confirmed(
     runs_on: Callable[[], bool],
     cancel: Callable[[], None],
 ) -> None:
-    """Cancel at once what has just begun, and else when a person has said so and it still runs."""
+    """Cancel recent work immediately. Otherwise prompt, and cancel only if the work is still running."""
 
-    def answered(key: str | None) -> None:
+    def on_dismiss(key: str | None) -> None:
         if key == _CANCEL and runs_on():
             cancel()
 
@@ -48,5 +48,5 @@ def once_cancelling_is_confirmed(
         cancel()
         return
     screen.app.push_screen(
-        ChoiceScreen(title, _TEXT, (Alternative(_CANCEL, "Cancel it"),), stay="Let it run"), answered
+        ChoiceScreen(title, _TEXT, (Alternative(_CANCEL, "Cancel it"),), stay="Let it run"), on_dismiss
     )

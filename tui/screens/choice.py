@@ -1,4 +1,4 @@
-"""A question with several answers, each with its key written on it; the safe one comes first and has the focus."""
+"""A multiple-choice dialog with shortcut keys. The safe choice comes first and has the focus."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 
 class Alternative(Struct, frozen=True):
-    """One thing to do instead of staying."""
+    """A choice other than the safe default."""
 
     key: str
     word: str
@@ -32,7 +32,7 @@ LEAVE: Final = Alternative("y", "Leave")
 
 
 class ChoiceScreen(ModalScreen[str]):
-    """Ends with the key of the answer; with an empty one for staying, which esc means, too."""
+    """Returns the chosen key, or an empty string for the safe choice or Escape."""
 
     CSS_PATH = "choice.tcss"
     AUTO_FOCUS = "#stay"
@@ -49,7 +49,6 @@ class ChoiceScreen(ModalScreen[str]):
         self._answers, self._stay = answers, stay
 
     def compose(self) -> ComposeResult:
-        """The question, then the answers."""
         with Vertical(id="question"):
             with VerticalScroll(can_focus=False):
                 yield ProseView(id="text")
@@ -59,7 +58,6 @@ class ChoiceScreen(ModalScreen[str]):
                     yield Button(plain(f"{alternative.word} ({alternative.key})"), id=f"answer-{alternative.key}")
 
     def on_mount(self) -> None:
-        """Say what is asked."""
         self.query_one(ProseView).show(self._prose)
 
     def _prose(self, width: int) -> Content:
@@ -67,7 +65,7 @@ class ChoiceScreen(ModalScreen[str]):
         return lines(*head, Content(""), *hanging(Content(""), plain(on_screen(self._text)), width))
 
     def on_key(self, event: events.Key) -> None:
-        """Take the answer whose key it is."""
+        """Select an alternative by its shortcut key."""
         if any(event.key == alternative.key for alternative in self._answers):
             event.stop()
             self.dismiss(event.key)
@@ -77,9 +75,8 @@ class ChoiceScreen(ModalScreen[str]):
         self.dismiss((event.button.id or "").removeprefix("answer-") if event.button.id != "stay" else "")
 
     def action_stay(self) -> None:
-        """Stay."""
         self.dismiss("")
 
 
 class LeaveScreen(ChoiceScreen):
-    """Asked before decisions would be lost. What is written is looked at first."""
+    """The prompt for quitting with unsaved decisions."""

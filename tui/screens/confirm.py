@@ -1,4 +1,4 @@
-"""A question with a safe answer, which has the focus, and perhaps a risky one."""
+"""A dialog with a focused safe button and an optional risky one."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 
 class Confirmation(Struct, frozen=True, kw_only=True):
-    """What is asked: a title, sentences with hints, and the words on the buttons."""
+    """A dialog's title, (message, hint) rows and button labels."""
 
     title: str
     rows: tuple[tuple[str, str], ...]
     safe: str
     risky: str = ""
-    """Empty when there is nothing to choose."""
+    """Empty for a dialog with a single button."""
 
 
 class ConfirmScreen(ModalScreen[bool]):
-    """Ends with True for the risky answer, with False for the safe one and for esc."""
+    """Returns True for the risky button, and False for the safe button or Escape."""
 
     CSS_PATH = "confirm.tcss"
     AUTO_FOCUS = "#safe"
@@ -47,7 +47,6 @@ class ConfirmScreen(ModalScreen[bool]):
         self._question = question
 
     def compose(self) -> ComposeResult:
-        """The safe answer comes first."""
         with Vertical(id="question"):
             with VerticalScroll(can_focus=False):
                 yield ProseView(id="text")
@@ -57,7 +56,6 @@ class ConfirmScreen(ModalScreen[bool]):
                     yield Button(plain(self._question.risky), id="risky")
 
     def on_mount(self) -> None:
-        """Say what is asked."""
         self.query_one(ProseView).show(self._prose)
 
     def _prose(self, width: int) -> Content:
@@ -72,5 +70,4 @@ class ConfirmScreen(ModalScreen[bool]):
         self.dismiss(event.button.id == "risky")
 
     def action_answer(self, agreed: bool) -> None:
-        """Answer without a button."""
         self.dismiss(agreed)

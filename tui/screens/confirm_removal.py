@@ -1,4 +1,4 @@
-"""What is asked once more, by name, before a write takes away what packages are checked by."""
+"""Ask for a second confirmation before a write disables package verification."""
 
 from __future__ import annotations
 
@@ -13,35 +13,35 @@ from lockwarden.tui.render.text import shorten
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 
 _NAME = 40
-"""Cells of a provider's name on a button; the text above names it whole."""
+"""The dialog text shows the provider's full name."""
 
 
 def once_stripping_is_confirmed(
     below: Screen[None], warnings: Iterable[WriteWarning], go_on: Callable[[], object]
 ) -> None:
-    """Go on at once where no protection is taken away, else only once a person has said so by name."""
-    question = _question(tuple(warnings))
-    if question is None:
+    """Call `proceed`, prompting first if the write would leave a provider unprotected."""
+    dialog = _question(tuple(warnings))
+    if dialog is None:
         go_on()
         return
 
-    def answered(agreed: bool | None) -> None:
-        if agreed:
+    def on_dismiss(confirmed: bool | None) -> None:
+        if confirmed:
             go_on()
 
-    below.app.push_screen(ConfirmScreen(question), answered)
+    below.app.push_screen(ConfirmScreen(dialog), on_dismiss)
 
 
 def _question(warnings: tuple[WriteWarning, ...]) -> Confirmation | None:
-    """What is asked once more, by name; None where no protection is taken away."""
-    owners = [provider_name(address) for address in stripped(warnings)]
-    if not owners:
+    """Return a dialog naming the unprotected providers, or None if there are none."""
+    names = [provider_name(address) for address in stripped(warnings)]
+    if not names:
         return None
-    whom = shorten(owners[0], _NAME) if len(owners) == 1 else counted(len(owners), "provider")
+    subject = shorten(names[0], _NAME) if len(names) == 1 else counted(len(names), "provider")
     rows = ((f"{provider_name(warning.provider)}: {warning.text}", "") for warning in warnings if warning.strips)
     return Confirmation(
-        title=f"This takes away the protection of {whom}",
+        title=f"This takes away the protection of {subject}",
         rows=(*rows, ("Whoever can change what a source gives out decides what is installed then.", "")),
         safe="Cancel",
-        risky=f"Write {whom} without protection",
+        risky=f"Write {subject} without protection",
     )

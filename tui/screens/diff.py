@@ -1,4 +1,4 @@
-"""The exact difference that the decisions make to the lock file, and what stays although it is a finding."""
+"""Preview the changes to a lock file and the findings that would remain."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ from lockwarden.tui.screens.file_diff import MAX_LINES, FileDiffScreen
 __all__ = ["MAX_LINES", "DiffScreen"]
 
 _FIRST: Final = 5
-"""Hashes to think of that are named above the difference; the others are named below it."""
+"""Any further hashes that need attention are listed below the diff."""
 
 
 class DiffScreen(FileDiffScreen):
-    """Ends with True when the lock file is to be written."""
+    """Returns True if the user confirms the write."""
 
     def __init__(self, review: Review, after: bytes, *, title: str, writing: bool, notes: tuple[str, ...] = ()) -> None:
         super().__init__(difference(review.lock_file.data, after), title=title, notes=notes, writing=writing)
@@ -34,47 +34,47 @@ class DiffScreen(FileDiffScreen):
         self._warnings = write_warnings(review)
 
     def summary(self, width: int) -> Iterator[Content]:
-        """What the write causes, how much is added and dropped, and the first hashes to think of."""
+        """Render the warnings, the change counts and the first hashes that need attention."""
         added = sum(len(change.add) for change in self._review.changes.values())
         dropped = sum(len(change.drop) for change in self._review.changes.values())
-        where = counted(len(self._review.changes), "provider")
+        scope = counted(len(self._review.changes), "provider")
         hashes = counted(added, "hash", "hashes")
         if self._writing:
-            told = f"Writing adds {hashes} and drops {dropped} in {where}"
+            text = f"Writing adds {hashes} and drops {dropped} in {scope}"
         else:
-            told = f"The decisions add {hashes} and drop {dropped} in {where}"
+            text = f"The decisions add {hashes} and drop {dropped} in {scope}"
         yield from super().summary(width)
         yield from warning_lines(self._warnings, width)
-        yield from hanging(Content(""), Content.styled(told, "bold"), width)
-        named = remaining(self._review)
-        for each in named[:_FIRST]:
-            yield render_remaining(each, width)
-        if len(named) > _FIRST:
-            yield Content(f"  and {len(named) - _FIRST} more, named below the difference")
+        yield from hanging(Content(""), Content.styled(text, "bold"), width)
+        flagged = remaining(self._review)
+        for item in flagged[:_FIRST]:
+            yield render_remaining(item, width)
+        if len(flagged) > _FIRST:
+            yield Content(f"  and {len(flagged) - _FIRST} more, named below the difference")
 
     def below(self, width: int) -> Iterator[Content]:
-        """The warnings and the hashes to think of for which there was no room above."""
+        """Render the warnings and hashes that did not fit above the diff."""
         yield from warnings_below(self._warnings, width)
-        for each in remaining(self._review)[_FIRST:]:
-            yield render_remaining(each, width)
+        for item in remaining(self._review)[_FIRST:]:
+            yield render_remaining(item, width)
 
 
 def render_remaining(each: Remaining, width: int) -> Content:
-    """One hash to think of before writing, on one line."""
-    who = provider_name(each.provider.address)
+    """Render a remaining finding or a manually added hash on one line."""
+    name = provider_name(each.provider.address)
     if each.verdict.is_finding:
-        why = "stays, kept by you" if each.made else "stays, undecided"
+        reason = "stays, kept by you" if each.made else "stays, undecided"
     else:
-        why = "comes in, though no rule would record it"
-    look = VERDICTS[each.verdict]
-    begin = Content.assemble((f"{look.glyph} {each.verdict} ", look.style), f"{why}: ", plain(f"{who} "))
-    return (begin + plain(shorten_hash(each.key.hash, max(10, width - begin.cell_length)))).truncate(
+        reason = "comes in, though no rule would record it"
+    indicator = VERDICTS[each.verdict]
+    prefix = Content.assemble((f"{indicator.glyph} {each.verdict} ", indicator.style), f"{reason}: ", plain(f"{name} "))
+    return (prefix + plain(shorten_hash(each.key.hash, max(10, width - prefix.cell_length)))).truncate(
         width, ellipsis=True
     )
 
 
 class StepBackScreen(FileDiffScreen):
-    """Ends with True when what a write replaced is to be written again."""
+    """Returns True if the user confirms reverting the last write."""
 
     AGREED = "Take it back"
 
@@ -90,10 +90,8 @@ class StepBackScreen(FileDiffScreen):
         self._warnings = warnings
 
     def summary(self, width: int) -> Iterator[Content]:
-        """The notes, then what the write causes."""
         yield from super().summary(width)
         yield from warning_lines(self._warnings, width, instead=OF_A_STEP_BACK)
 
     def below(self, width: int) -> Iterator[Content]:
-        """The warnings for which there was no room above."""
         yield from warnings_below(self._warnings, width)

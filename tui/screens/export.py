@@ -1,4 +1,4 @@
-"""To which file a review is exported, which says in which form."""
+"""The dialog that prompts for an export file name. Its extension selects the format."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _TOLD: Final = "With its decisions. The name's ending says the form: .md Markdow
 
 
 class ExportScreen(ModalScreen[str]):
-    """Ends with the name of a file; with an empty one when nothing is to be written."""
+    """Returns a file name, or an empty string if cancelled."""
 
     CSS_PATH = "export.tcss"
     AUTO_FOCUS = "#file"
@@ -33,12 +33,11 @@ class ExportScreen(ModalScreen[str]):
     ]
 
     def __init__(self, what: str) -> None:
-        """`what` is exported, in our own words."""
+        """`subject` completes the dialog title."""
         super().__init__()
         self._what = what
 
     def compose(self) -> ComposeResult:
-        """What is written, where, and the answers."""
         with Vertical(id="question"):
             yield Static(plain(f"Export {self._what}", "bold"), markup=False)
             yield Static(plain(_TOLD, QUIET), markup=False)
@@ -51,7 +50,6 @@ class ExportScreen(ModalScreen[str]):
                 yield Button("Export", id="export")
 
     def on_mount(self) -> None:
-        """Keep the cursor still."""
         self.query_one("#file", Input).cursor_blink = False
         self.query_one("#problem").display = False
 
@@ -77,5 +75,4 @@ class ExportScreen(ModalScreen[str]):
         self.query_one("#file", Input).focus()
 
     def action_give_up(self) -> None:
-        """Write nothing."""
         self.dismiss("")

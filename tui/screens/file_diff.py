@@ -1,4 +1,4 @@
-"""The exact difference that writing a file makes; then, on request, writing. The safe answer has the focus."""
+"""Preview a file's diff and optionally confirm the write."""
 
 from __future__ import annotations
 
@@ -31,15 +31,14 @@ _STYLES: Final = {
 }
 CHANGED_MEANWHILE: Final = "results came in meanwhile, so nothing was written: look again"
 MAX_LINES: Final = 5000
-"""Lines of the difference that are drawn; the count of all of them is always said."""
+"""The maximum number of diff lines to draw. The rest are counted."""
 
 
 class FileDiffScreen(Screen[bool]):
-    """Ends with True when the file is to be written."""
+    """Returns True if the user confirms the write."""
 
     CSS_PATH = "file_diff.tcss"
     AGREED: ClassVar[str] = "Write"
-    """What the answer is called that has the file written."""
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "scroll(1)", "Down", show=False, id="diff.down"),
         Binding("k", "scroll(-1)", "Up", show=False, id="diff.up"),
@@ -61,7 +60,7 @@ class FileDiffScreen(Screen[bool]):
         notes: tuple[str, ...] = (),
         writing: bool = True,
     ) -> None:
-        """`notes` are sentences that stand above the difference."""
+        """`notes` are shown above the diff."""
         super().__init__()
         self._title = title
         self._notes = notes
@@ -69,7 +68,6 @@ class FileDiffScreen(Screen[bool]):
         self._difference = difference
 
     def compose(self) -> ComposeResult:
-        """The summary, the difference, and the answers, the safe one first."""
         with VerticalScroll(id="summary", can_focus=False):
             yield ProseView()
         with VerticalScroll(id="diff", can_focus=False):
@@ -81,7 +79,7 @@ class FileDiffScreen(Screen[bool]):
         yield KeyLine()
 
     def on_mount(self) -> None:
-        """Say what is written, wrapped, since a cut line would hide some of it. The safe answer has the focus."""
+        """Show the diff and focus Cancel. Lines are wrapped because truncation could hide a change."""
         self.query_one("#summary ProseView", ProseView).show(lambda width: lines(*self.summary(width)))
         self.query_one("#diff ProseView", ProseView).show(lambda width: lines(*self._rows(width)))
         self.query_one("#diff").border_title = plain(self._title)
@@ -89,12 +87,12 @@ class FileDiffScreen(Screen[bool]):
             self.query_one("#cancel", Button).focus()
 
     def summary(self, width: int) -> Iterator[Content]:
-        """What stands above the difference."""
-        for number, sentence in enumerate(self._notes):
-            yield from hanging(Content(""), plain(on_screen(sentence), "bold" if number == 0 else ""), width)
+        """Render the lines above the diff."""
+        for number, note in enumerate(self._notes):
+            yield from hanging(Content(""), plain(on_screen(note), "bold" if number == 0 else ""), width)
 
     def below(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - for those who have something to say
-        """What stands below the difference."""
+        """Render the lines below the diff."""
         return iter(())
 
     def _rows(self, width: int) -> Iterator[Content]:
@@ -115,9 +113,8 @@ class FileDiffScreen(Screen[bool]):
         self.dismiss(event.button.id == "write")
 
     def action_scroll(self, step: int) -> None:
-        """Scroll the difference, wherever the focus is."""
+        """Scroll the diff regardless of which widget has the focus."""
         self.query_one("#diff", VerticalScroll).scroll_relative(y=step, animate=False)
 
     def action_close(self) -> None:
-        """Go back without writing."""
         self.dismiss(False)

@@ -1,4 +1,4 @@
-"""The exact difference that the decisions make to several lock files, one below the other under their names."""
+"""Preview the changes to several lock files in one diff."""
 
 from __future__ import annotations
 
@@ -18,39 +18,39 @@ from lockwarden.tui.state.file_changes import Changed
 
 
 class FilesDiffScreen(FileDiffScreen):
-    """Ends with True when the lock files are to be written."""
+    """Returns True if the user confirms writing all files."""
 
     def __init__(self, changed: tuple[Changed, ...], *, writing: bool, notes: tuple[str, ...] = ()) -> None:
-        parts = ((str(each.path), each.before.data, each.after) for each in changed)
+        parts = ((str(file.path), file.before.data, file.after) for file in changed)
         super().__init__(
             difference_of_files(parts), title=counted(len(changed), "lock file"), notes=notes, writing=writing
         )
         self._changed = changed
-        self._warnings = tuple(dict.fromkeys(warning for each in changed for warning in each.warnings))
-        self._remaining = [(each.path, found) for each in changed if (found := remaining(each.review))]
+        self._warnings = tuple(dict.fromkeys(warning for file in changed for warning in file.warnings))
+        self._remaining = [(file.path, flagged) for file in changed if (flagged := remaining(file.review))]
 
     def summary(self, width: int) -> Iterator[Content]:
-        """What the write causes, how much goes and comes in how many files, and where something is to be thought of."""
-        changes = [change for each in self._changed for change in each.review.changes.values()]
+        """Render the warnings, the change counts and the number of hashes that need attention."""
+        changes = [change for file in self._changed for change in file.review.changes.values()]
         added, dropped = sum(len(change.add) for change in changes), sum(len(change.drop) for change in changes)
         add, drop = ("Writing adds", "drops") if self._writing else ("The decisions add", "drop")
-        told = f"{add} {counted(added, 'hash', 'hashes')} and {drop} {dropped} in {counted(len(self._changed), 'file')}"
+        text = f"{add} {counted(added, 'hash', 'hashes')} and {drop} {dropped} in {counted(len(self._changed), 'file')}"
         yield from super().summary(width)
         yield from warning_lines(self._warnings, width)
-        yield from hanging(Content(""), Content.styled(told, "bold"), width)
+        yield from hanging(Content(""), Content.styled(text, "bold"), width)
         if self._remaining:
-            number = sum(len(found) for _, found in self._remaining)
-            where = counted(len(self._remaining), "file")
+            number = sum(len(flagged) for _, flagged in self._remaining)
+            scope = counted(len(self._remaining), "file")
             yield from hanging(
                 Content("! "),
-                Content(f"{counted(number, 'hash', 'hashes')} to think of in {where}, named below"),
+                Content(f"{counted(number, 'hash', 'hashes')} to think of in {scope}, named below"),
                 width,
             )
 
     def below(self, width: int) -> Iterator[Content]:
-        """The warnings for which there was no room above; the hashes to think of, by file."""
+        """Render the remaining warnings, then the hashes that need attention in each file."""
         yield from warnings_below(self._warnings, width)
-        for path, found in self._remaining:
+        for path, flagged in self._remaining:
             yield from hanging(Content(""), plain(str(path), "bold"), width)
-            for each in found:
-                yield render_remaining(each, width)
+            for item in flagged:
+                yield render_remaining(item, width)

@@ -1,6 +1,6 @@
-"""All keys, and what the words mean, to be searched.
+"""Searchable help with keyboard shortcuts and a glossary.
 
-The keys come from the bindings themselves, so that they cannot be out of date.
+Shortcuts are read from the bindings, so they cannot go out of date.
 """
 
 from __future__ import annotations
@@ -56,9 +56,8 @@ _MARKS: Final = (
     (f"{UNWRITTEN.glyph} unwritten", "so many decisions are not in the lock file yet"),
 )
 _TERM: Final = 15
-"""Cells of a short key or word, with the gap behind it."""
 _KEPT: Final = 1_000
-"""Entries that are kept as they were wrapped, more than one screen has at two widths."""
+"""Large enough to hold every entry at two widths."""
 _ELSEWHERE: Final = (
     ("tab", "Move from pane to pane"),
     ("↑ ↓ j k", "Move in a list, scroll a text"),
@@ -68,7 +67,7 @@ _ELSEWHERE: Final = (
 
 
 class _Entry(Struct, frozen=True, kw_only=True):
-    """A key or a word, and what it does or means."""
+    """A key or glossary term with its description."""
 
     section: str
     term: str
@@ -76,13 +75,13 @@ class _Entry(Struct, frozen=True, kw_only=True):
     style: str = "bold $text-accent"
 
     def has(self, words: Sequence[str]) -> bool:
-        """Whether all of the words, in lower case, are somewhere in it."""
-        everything = f"{self.section}\n{self.term}\n{self.text}".lower()
-        return all(word in everything for word in words)
+        """Return True if the entry contains all of the lower-case terms."""
+        haystack = f"{self.section}\n{self.term}\n{self.text}".lower()
+        return all(term in haystack for term in words)
 
 
 class HelpScreen(ModalScreen[None]):
-    """A text to scroll and to search; esc closes it."""
+    """A scrollable, searchable help dialog."""
 
     CSS_PATH = "help.tcss"
     AUTO_FOCUS = "#help"
@@ -95,7 +94,7 @@ class HelpScreen(ModalScreen[None]):
     ]
 
     def __init__(self, below: Screen[Any]) -> None:
-        """The keys are told as they are on the screen below, whose own come first."""
+        """List the keys as they are bound on `opener`, with that screen's keys first."""
         super().__init__()
         fit_at_once(self)
         self._below = below
@@ -103,36 +102,37 @@ class HelpScreen(ModalScreen[None]):
         self._entries: tuple[_Entry, ...] = ()
 
     def compose(self) -> ComposeResult:
-        """One text in a box; the line to search it comes with a search: with it, all would open half as fast."""
+        """Compose without the search input, which would double the opening time and is mounted on demand."""
         with Vertical(id="help-box"), VerticalScroll(id="help"):
             yield ProseView()
 
     def on_mount(self) -> None:
-        """Say everything."""
         self.query_one("#help-box").border_title = Content("Help")
         self._entries = tuple(self._all())
         self._show()
 
     def _show(self) -> None:
-        found = [entry for entry in self._entries if entry.has(self._words)]
-        told = f"{len(found)} of {len(self._entries)}, esc shows all" if self._words else "/ searches, esc closes"
-        self.query_one("#help-box").border_subtitle = Content(told)
+        matches = [entry for entry in self._entries if entry.has(self._words)]
+        subtitle = f"{len(matches)} of {len(self._entries)}, esc shows all" if self._words else "/ searches, esc closes"
+        self.query_one("#help-box").border_subtitle = Content(subtitle)
         for line in self.query(FilterLine):
             line.show(" ".join(self._words), Content(""))
-        self.query_one(ProseView).show(lambda width: tuple(_rows(found, width))[1:])
+        self.query_one(ProseView).show(lambda width: tuple(_rows(matches, width))[1:])
 
     def _all(self) -> Iterator[_Entry]:
         yield from self._keys()
-        for verdict, meaning in MEANINGS.items():
-            look = VERDICTS[verdict]
-            yield _Entry(section="Verdicts", term=f"{look.glyph} {verdict}", text=meaning, style=look.style)
+        for verdict, definition in MEANINGS.items():
+            indicator = VERDICTS[verdict]
+            yield _Entry(
+                section="Verdicts", term=f"{indicator.glyph} {verdict}", text=definition, style=indicator.style
+            )
         yield _Entry(section="Verdicts", term=f"{APPROVED.glyph} approved", text=_APPROVED, style=APPROVED.style)
-        for title, words in sections():
-            for term, text in words:
+        for title, definitions in sections():
+            for term, text in definitions:
                 yield _Entry(section=title, term=term, text=text)
 
     def _keys(self) -> Iterator[_Entry]:
-        bound = (
+        all_bindings = (
             *REVIEW_BINDINGS,
             *SIGNING_KEY_BINDINGS,
             *SOURCES_BINDINGS,
@@ -140,33 +140,40 @@ class HelpScreen(ModalScreen[None]):
             *FILES_BINDINGS,
             *RESOLVING_BINDINGS,
         )
-        now = [each.binding for each in self._below.active_bindings.values()]
-        own = {binding.group for binding in now}
-        others = dict.fromkeys(each.id for each in now if each.group is None and each.id and each.tooltip)
-        for name in others:
-            binding = next(each for each in now if each.id == name)
-            yield _Entry(section="On this screen", term=self._keys_of(binding, now), text=binding.tooltip)
-        several = (FILES,) if app_of(self).files.several else ()
+        active = [candidate.binding for candidate in self._below.active_bindings.values()]
+        active_groups = {binding.group for binding in active}
+        ungrouped_ids = dict.fromkeys(
+            candidate.id for candidate in active if candidate.group is None and candidate.id and candidate.tooltip
+        )
+        for name in ungrouped_ids:
+            binding = next(candidate for candidate in active if candidate.id == name)
+            yield _Entry(section="On this screen", term=self._keys_of(binding, active), text=binding.tooltip)
+        file_groups = (FILES,) if app_of(self).files.several else ()
         for group in sorted(
-            (*GROUPS, SIGNING_KEYS, SOURCES, MODULES, RESOLVING, *several), key=lambda each: each not in own
+            (*GROUPS, SIGNING_KEYS, SOURCES, MODULES, RESOLVING, *file_groups),
+            key=lambda candidate: candidate not in active_groups,
         ):
-            for binding in bound:
+            for binding in all_bindings:
                 if binding.group == group and binding.tooltip:
-                    yield _Entry(section=group.description, term=self._keys_of(binding, now), text=binding.tooltip)
+                    yield _Entry(section=group.description, term=self._keys_of(binding, active), text=binding.tooltip)
             extra = _ELSEWHERE if group is GROUPS[0] else _MARKS if group is FILES else ()
             for term, text in extra:
                 yield _Entry(section=group.description, term=term, text=text)
 
     def _keys_of(self, binding: Binding, now: Iterable[Binding]) -> str:
-        """The keys that are on an action now, which a keymap may have changed."""
-        ids = [each for each in now if each.id == binding.id]
-        named = dict.fromkeys(
-            self.app.get_key_display(each) for each in ids if each.action.removeprefix("screen.") == binding.action
+        """Return the keys currently bound to an action, including keymap overrides."""
+        matching = [candidate for candidate in now if candidate.id == binding.id]
+        labels = dict.fromkeys(
+            self.app.get_key_display(candidate)
+            for candidate in matching
+            if candidate.action.removeprefix("screen.") == binding.action
         )
-        return " ".join(named or (self.app.get_key_display(each) for each in Binding.make_bindings([binding])))
+        return " ".join(
+            labels or (self.app.get_key_display(candidate) for candidate in Binding.make_bindings([binding]))
+        )
 
     async def action_search(self) -> None:
-        """Begin to type what is looked for. The app waits for it before it reads the next key."""
+        """Open the search input. The app awaits this before handling the next key."""
         if not self.query(FilterLine):
             await self.query_one("#help-box").mount(FilterLine("any word that you see, such as other bytes"))
         self.query_one(FilterLine).open()
@@ -183,11 +190,10 @@ class HelpScreen(ModalScreen[None]):
         self.query_one(FilterLine).stay(shown=bool(self._words))
 
     def action_scroll(self, step: int) -> None:
-        """Scroll a line."""
         self.query_one("#help", VerticalScroll).scroll_relative(y=step, animate=False)
 
     def action_back(self) -> None:
-        """Give the search up; where there is none, go back."""
+        """Clear the search, or close the help if there is none."""
         if self._words or isinstance(self.focused, Input):
             self.query_one(FilterLine).clear()
             self._words = ()
@@ -197,7 +203,6 @@ class HelpScreen(ModalScreen[None]):
             self.action_close()
 
     def action_close(self) -> None:
-        """Go back."""
         self.dismiss(None)
 
 
@@ -215,10 +220,9 @@ def _rows(entries: Sequence[_Entry], width: int) -> Iterator[Content]:
 
 @lru_cache(maxsize=_KEPT)
 def _lines_of(entry: _Entry, width: int) -> tuple[Content, ...]:
-    """An entry, wrapped once and not at every letter of a search."""
+    """Wrap an entry. Cached to avoid rewrapping on every keystroke of a search."""
     return tuple(hanging(Content.styled(_padded(entry.term), entry.style), Content(entry.text), width))
 
 
 def _padded(term: str) -> str:
-    """The term, with the gap before its text."""
     return f"{term:<{_TERM}}" if len(term) < _TERM else f"{term}  "

@@ -1,4 +1,4 @@
-"""Which of several addresses is opened in the browser."""
+"""The dialog for choosing which URL to open in the browser."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from lockwarden.tui.widgets.picker import VimList
 
 
 class LinksScreen(ModalScreen[str]):
-    """Ends with an address; with an empty one when none is to be opened."""
+    """Returns a URL, or an empty string if cancelled."""
 
     CSS_PATH = "links.tcss"
     AUTO_FOCUS = "#links"
@@ -34,58 +34,54 @@ class LinksScreen(ModalScreen[str]):
     ]
 
     def __init__(self, links: tuple[tuple[str, str], ...]) -> None:
-        """`links` are what each address is, and the address."""
+        """`links` contains (label, URL) pairs."""
         super().__init__()
         self._links = links
 
     def compose(self) -> ComposeResult:
-        """The addresses."""
         with Vertical(id="question"):
             yield Static(plain("Open in the browser", "bold"), markup=False)
             yield VimList(id="links", markup=False, compact=True)
 
     def on_mount(self) -> None:
-        """Show them."""
         self._show()
 
     def on_resize(self) -> None:
-        """Fit them to another width."""
         self._show()
 
     def _show(self) -> None:
         links = self.query_one("#links", VimList)
-        at, width = links.highlighted, max(20, self.size.width - 20)
+        index, width = links.highlighted, max(20, self.size.width - 20)
         links.set_options(
-            Option(Content("\n").join([plain(what, QUIET), plain(shorten_middle(address, width))]), id=address)
-            for what, address in self._links
+            Option(Content("\n").join([plain(label, QUIET), plain(shorten_middle(url, width))]), id=url)
+            for label, url in self._links
         )
-        links.highlighted = at or 0
+        links.highlighted = index or 0
 
     @on(OptionList.OptionSelected)
     def _chosen(self, event: OptionList.OptionSelected) -> None:
         self.dismiss(event.option_id or "")
 
     def action_give_up(self) -> None:
-        """Open nothing."""
         self.dismiss("")
 
 
 def links_of_selected(state: ReviewState, review: Review) -> tuple[tuple[str, str], ...]:
-    """The addresses behind the selected hash or provider, each with what it is."""
+    """Return the (label, URL) pairs for the selected hash or provider."""
     provider = selected_provider(state, review)
     row = None if state.subject is Pane.PROVIDERS else selected_row(state, review)
     return () if provider is None else links_of(provider, row)
 
 
 def browse(screen: SpeakingScreen, links: tuple[tuple[str, str], ...]) -> None:
-    """Open the only address, or ask which; nothing where there is none."""
-    outside = screen.lockwarden.outside
+    """Open the only link, or prompt if there are several."""
+    launcher = screen.lockwarden.outside
 
-    def chosen(address: str | None) -> None:
+    def open_url(address: str | None) -> None:
         if address:
-            outside.browse(address)
+            launcher.browse(address)
 
     if len(links) == 1:
-        chosen(links[0][1])
+        open_url(links[0][1])
     elif links:
-        screen.app.push_screen(LinksScreen(links), chosen)
+        screen.app.push_screen(LinksScreen(links), open_url)

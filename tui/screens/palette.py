@@ -1,4 +1,4 @@
-"""The command palette: everything that is on a key of the screen, verb first, filters, and where to go."""
+"""The command palette: screen actions, filters and navigation targets."""
 
 from __future__ import annotations
 
@@ -24,7 +24,6 @@ from lockwarden.tui.state.filters import APPROVED, NO_FILTER, Filter, parse_filt
 from lockwarden.tui.widgets.line_input import LineInput
 
 _OFFERED: Final = 20
-"""Destinations that are offered before anything was typed."""
 _Command = tuple[str, str, str, IgnoreReturnCallbackType]
 _FILTERS: Final = (
     *((f"Show only {verdict} hashes", f"verdict:{verdict}") for verdict in Verdict),
@@ -35,50 +34,47 @@ _FILTERS: Final = (
 
 
 _ID: Final = "--command-palette"
-"""By which Textual knows it."""
+"""The ID by which Textual recognises the palette."""
 
 
 @runtime_checkable
 class Performing(Protocol):
-    """A screen some of whose keys mean nothing at times."""
+    """A screen whose actions can be disabled."""
 
     async def perform(self, action: str) -> None:
-        """Do what a key would do, or say why it does nothing."""
+        """Run an action, or show why it is disabled."""
         ...
 
 
 @runtime_checkable
 class Filtered(Protocol):
-    """A screen that can be narrowed."""
+    """A screen that can be filtered."""
 
-    def show(self, chosen: Filter) -> None:
-        """Show only what the filter lets through."""
-        ...
+    def show(self, chosen: Filter) -> None: ...
 
 
 class _Commands(Provider, ABC):
-    """Their names are our own words; none holds text from outside."""
+    """The base class for commands whose names contain only trusted text."""
 
     async def discover(self) -> Hits:
-        """Everything, before anything was typed."""
         for name, _, key, run in self._commands():
             yield DiscoveryHit(name, run, help=key)
 
     async def search(self, query: str) -> Hits:
-        """What matches the words that were typed, by what it does or by the word on the line of keys."""
+        """Match the query against each command's description and footer label."""
         matcher = self.matcher(query)
-        for name, word, key, run in self._commands():
-            score = max(matcher.match(name), matcher.match(word))
+        for name, label, key, run in self._commands():
+            score = max(matcher.match(name), matcher.match(label))
             if score > 0:
                 yield Hit(score, matcher.highlight(name), run, help=key)
 
     @abstractmethod
     def _commands(self) -> Iterator[_Command]:
-        """A name, the word by which the screen names it elsewhere, its key, and what it does."""
+        """Yield each command's name, short label, key and callback."""
 
 
 class KeyCommands(_Commands):
-    """What is on a key of the screen that the palette was opened on."""
+    """Commands for the key bindings of the underlying screen."""
 
     def _commands(self) -> Iterator[_Command]:
         seen: set[str] = set()
@@ -90,7 +86,7 @@ class KeyCommands(_Commands):
                 yield binding.tooltip, binding.description, key, partial(self._perform, binding.action)
 
     async def _perform(self, action: str) -> None:
-        """Do what the key would do; screens that dim keys say why where it does nothing."""
+        """Run an action, letting the screen explain if it is disabled."""
         if isinstance(self.screen, Performing):
             await self.screen.perform(action)
         else:
@@ -99,21 +95,21 @@ class KeyCommands(_Commands):
 
 @runtime_checkable
 class Reviewing(Protocol):
-    """A review with providers to go to."""
+    """A screen that can jump to a provider."""
 
     @property
     def destinations(self) -> tuple[tuple[str, ProviderAddress], ...]:
-        """What each provider is called, and its address."""
+        """The display name and address of each provider."""
         ...
 
     def go_to(self, address: ProviderAddress) -> None:
-        """Show this provider's hashes, whatever was hidden before."""
+        """Select a provider, even if it is currently hidden."""
         ...
 
 
 @runtime_checkable
 class FileListScreen(Protocol):
-    """A list of lock files to go to."""
+    """A screen that can jump to a lock file."""
 
     def go_to_file(self, path: Path) -> None:
         """Open the review of this file."""
@@ -121,20 +117,18 @@ class FileListScreen(Protocol):
 
 
 class Destinations(Provider):
-    """Providers and lock files by their names, which are text from outside: nothing in them is markup."""
+    """Commands that jump to a provider or lock file. Names are untrusted and never parsed as markup."""
 
     async def discover(self) -> Hits:
-        """The first few, before anything was typed."""
-        for name, go in list(self._all())[:_OFFERED]:
-            yield DiscoveryHit(plain(name), go, text=name)
+        for name, callback in list(self._all())[:_OFFERED]:
+            yield DiscoveryHit(plain(name), callback, text=name)
 
     async def search(self, query: str) -> Hits:
-        """What matches the words that were typed."""
         matcher = self.matcher(query)
-        for name, go in self._all():
+        for name, callback in self._all():
             score = matcher.match(name)
             if score > 0:
-                yield Hit(score, plain(name), go, text=name)
+                yield Hit(score, plain(name), callback, text=name)
 
     def _all(self) -> Iterator[tuple[str, IgnoreReturnCallbackType]]:
         screen: object = self.screen
@@ -142,14 +136,16 @@ class Destinations(Provider):
             for name, address in screen.destinations:
                 yield f"Go to {name}", partial(screen.go_to, address)
         files = app_of(self.screen).files
-        below = next((each for each in self.app.screen_stack if isinstance(each, FileListScreen)), None)
-        if isinstance(below, FileListScreen) and isinstance(screen, Reviewing | FileListScreen):
+        file_list = next(
+            (candidate for candidate in self.app.screen_stack if isinstance(candidate, FileListScreen)), None
+        )
+        if isinstance(file_list, FileListScreen) and isinstance(screen, Reviewing | FileListScreen):
             for path in files.sessions:
-                yield f"Go to {path}", partial(below.go_to_file, path)
+                yield f"Go to {path}", partial(file_list.go_to_file, path)
 
 
 class ReviewCommands(_Commands):
-    """Filters of the review."""
+    """Commands that filter the review."""
 
     def _commands(self) -> Iterator[_Command]:
         screen: object = self.screen
@@ -160,13 +156,13 @@ class ReviewCommands(_Commands):
 
 
 class _PaletteLine(CommandInput, LineInput):
-    """Where the palette is typed into."""
+    """The palette's input field."""
 
 
 class HelpfulPalette(CommandPalette):
-    """The palette of every screen. Enter runs what was found for the words that were typed, once that is found.
+    """A palette that waits for the search to finish before handling Enter.
 
-    Textual's own runs what is listed when the key comes, which is what was found for the words before.
+    Textual's palette runs the highlighted command immediately, which may be a result of the previous query.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("f1", "help", "Help", show=False, id="palette.help")]
@@ -174,10 +170,10 @@ class HelpfulPalette(CommandPalette):
     def __init__(self) -> None:
         super().__init__(id=_ID, placeholder="What to do, or where to go (F1: help, esc: back)")
         self._entered_ahead = False
-        """Whether enter was pressed before everything was found for the words that stood there."""
+        """Whether Enter was pressed while a search was running."""
 
     def compose(self) -> ComposeResult:
-        """Textual's palette, with our line."""
+        """Compose Textual's palette with `LineInput` as its input."""
         for part in super().compose():
             if isinstance(part, CommandInput):
                 yield _PaletteLine(placeholder=part.placeholder, select_on_focus=False)
@@ -186,29 +182,28 @@ class HelpfulPalette(CommandPalette):
 
     @property
     def _searching(self) -> bool:
-        """Whether what is listed is not yet what the words mean."""
         return any(worker.node is self and not worker.is_finished for worker in self.workers)
 
     @on(Input.Changed)
     def _typed_on(self) -> None:
-        """Other words: enter was not pressed behind them."""
+        """Discard a pending Enter when the query changes."""
         self._entered_ahead = False
 
     @on(Input.Submitted)
     def _entered(self, event: Input.Submitted) -> None:
-        """Wait with enter until everything is found."""
+        """Defer Enter until the search has finished."""
         if self._searching:
             event.stop()
             event.prevent_default()
             self._entered_ahead = True
 
     async def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
-        """Press the enter that waited for a search."""
+        """Submit a deferred Enter once the search has finished."""
         if event.worker.is_finished and self._entered_ahead and not self._searching:
             self._entered_ahead = False
             await self.query_one(Input).action_submit()
 
     def action_help(self) -> None:
-        """Close, and open the help of the screen below."""
+        """Close the palette and open the underlying screen's help."""
         self.dismiss(None)
         self.app.call_later(self.app.run_action, "app.help")

@@ -1,4 +1,4 @@
-"""For which providers a rule is to hold: some addresses, or everything of their namespaces."""
+"""The dialog for choosing the providers or namespaces that a policy rule applies to."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from lockwarden.tui.widgets.picker import Picker
 
 
 class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
-    """Ends with the patterns that were chosen; with none when it was given up."""
+    """Returns the selected patterns, or an empty tuple if cancelled."""
 
     CSS_PATH = "patterns.tcss"
     AUTO_FOCUS = "#patterns"
@@ -31,7 +31,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
     ]
 
     def __init__(self, title: str, addresses: tuple[ProviderAddress, ...], *, warning: str = "") -> None:
-        """The addresses are chosen at first; their namespaces can be. `warning` stands between title and choice."""
+        """Preselect `addresses` and offer their namespaces too. `warning` appears below the title."""
         super().__init__()
         self._title = title
         self._warning = warning
@@ -39,7 +39,6 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
         self._chosen = {str(address) for address in addresses}
 
     def compose(self) -> ComposeResult:
-        """The patterns, and the answers, the safe one first."""
         with Vertical(id="question"):
             yield Static(plain(self._title, "bold"), markup=False)
             if self._warning:
@@ -51,11 +50,9 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
                 yield Button("Look at the change", id="look")
 
     def on_mount(self) -> None:
-        """Show what there is to choose from."""
         self._draw()
 
     def on_resize(self) -> None:
-        """Lay the lines out anew for another width."""
         self._draw()
 
     def _draw(self) -> None:
@@ -77,14 +74,13 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
         self.action_answer(event.button.id == "look")
 
     def action_answer(self, agreed: bool) -> None:
-        """Answer without a button."""
         self.dismiss(
             tuple(self._patterns[pattern] for pattern in self._patterns if pattern in self._chosen) if agreed else ()
         )
 
 
 def _patterns(addresses: tuple[ProviderAddress, ...]) -> dict[str, ProviderPattern]:
-    """Patterns by their text: the addresses, then the namespaces that they are in."""
+    """Return patterns keyed by their text: the addresses, then their namespaces."""
     texts = dict.fromkeys(str(address) for address in addresses)
     texts |= dict.fromkeys(f"{address.hostname.display}/{address.namespace}/*" for address in addresses)
     return {text: ProviderPattern.parse(text) for text in texts}

@@ -1,4 +1,4 @@
-"""What screens know of the app that they belong to: what it shows, and what they may ask of it."""
+"""The protocols through which screens access the app and its controllers."""
 
 from __future__ import annotations
 
@@ -33,215 +33,192 @@ class Audits(Protocol):
     """Reads the lock files, and audits all of them in one run."""
 
     begun_at: datetime | None
-    """When the audit began that runs, or ran last, by the clock of the run."""
+    """Start time of the latest audit."""
 
     def moment(self) -> Pulse | None:
-        """What the running audit is doing at this moment; None while none runs."""
+        """Return the running audit's progress, or None if no audit is running."""
         ...
 
     def open_selected(self) -> None:
-        """Read the selected lock file, and audit anew. Decisions that were made stay where they fit."""
+        """Reload the selected lock file and restart the audit, keeping decisions that still apply."""
         ...
 
     def open(self, paths: Sequence[Path]) -> None:
-        """Read several lock files, and audit anew."""
+        """Reload the given lock files and restart the audit."""
         ...
 
     def start(self, sources: tuple[SourceSpec, ...] | None = None, platforms: PlatformChoice | None = None) -> None:
-        """Audit all files anew, with other sources or platforms where some are given; a running audit is given up."""
+        """Cancel any running audit and audit all files, optionally with new sources or platforms."""
         ...
 
     def cancel(self) -> None:
-        """Give the running audit up; what is known stays."""
+        """Cancel the running audit, keeping results so far."""
         ...
 
 
 class Writing(Protocol):
-    """Writes lock files, each only while it is the one that was read."""
+    """Writes lock files, unless they have changed on disk since they were read."""
 
     def write(self, before: LockFile, data: bytes) -> None:
-        """Write what was looked at, unless the file on disk is no longer `before`, which it was compared with."""
+        """Write `data` if the file on disk still matches `before`."""
         ...
 
     def write_all(self, changed: Sequence[Changed]) -> None:
-        """Write what was looked at, each file on its own: one that cannot be written does not stop the others."""
+        """Write each file independently, continuing after failures."""
         ...
 
     def take_back(self, before: LockFile, last: LastWrite) -> None:
-        """Write what stood there before the last write, unless the file on disk is no longer what that has written."""
+        """Revert the last write, unless the file has changed on disk since."""
         ...
 
 
 class StandardsChanges(Protocol):
-    """Changes what lock files are held against; each change is looked at before it is written."""
+    """Changes the policy, approvals or base revision. File edits are previewed first."""
 
     def compare_with(self, base: str) -> None:
-        """Hold the lock file against its state at another revision, none when it is empty, and audit again."""
+        """Set the base revision and re-run the audit. An empty `base` disables the comparison."""
         ...
 
     def trust_key(self, use: KeyUse) -> None:
-        """Write into the policy that a key counts."""
+        """Pin a key in the policy."""
         ...
 
     def trust_mirror(self, spec: SourceSpec) -> None:
-        """Write into the policy that a mirror vouches in the origin's place."""
+        """Add a policy rule that trusts a mirror in place of the origin registry."""
         ...
 
-    def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
-        """Record that a person accepts these hashes."""
-        ...
+    def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None: ...
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
-        """Save a key's armor as it was offered."""
+        """Save the ASCII-armored key exactly as it was published."""
         ...
 
 
 class ModuleWork(Protocol):
-    """Reads module calls, asks what they mean, and accepts and pins them; each change is looked at before."""
+    """Reads, resolves, accepts and pins module calls. File edits are previewed first."""
 
     begun_at: datetime | None
-    """When what runs, or ran last, began, by the clock of the run."""
+    """Start time of the latest operation."""
 
     def open(self) -> None:
-        """Read the calls beside the selected lock file."""
+        """Read the module calls in the selected lock file's directory."""
         ...
 
     def moment(self) -> Pulse | None:
-        """How the asking or fetching is now; None while there is none."""
+        """Return the progress of the running query or download, or None if idle."""
         ...
 
     def read_again(self) -> None:
-        """Read them anew; what was known of the same calls stays."""
+        """Reload the module calls, keeping the results of unchanged calls."""
         ...
 
     def ask(self) -> None:
-        """Ask what all sources mean today."""
+        """Resolve every module source to its current revision."""
         ...
 
     def cancel(self) -> None:
-        """Give up reading or asking; what is known stays."""
+        """Cancel the running operation, keeping results so far."""
         ...
 
     def diff(self, listed: ListedCall) -> None:
-        """Show what is new in the package of a call since it was accepted."""
+        """Show how a module's package has changed since it was accepted."""
         ...
 
     def accept(self, calls: Sequence[ListedCall]) -> None:
-        """Accept calls as they are today into the module lock."""
+        """Record the calls in the module lock file."""
         ...
 
     def pin(self, calls: Sequence[ListedCall]) -> None:
-        """Write into the configuration what calls mean today."""
+        """Pin the calls to their current revisions in the configuration."""
         ...
 
 
 class ResolvingWork(Protocol):
-    """Reads a lock file in conflict, and resolves it; what it writes is looked at before."""
+    """Resolves a conflicted lock file. The result is previewed first."""
 
     def open(self) -> None:
         """Read the selected lock file, and audit its sides."""
         ...
 
-    def cancel(self) -> None:
-        """Give reading and auditing up."""
-        ...
+    def cancel(self) -> None: ...
 
     def take_next(self, provider: ResolvedProvider) -> None:
-        """Take another version of one provider."""
+        """Select the provider's next candidate version."""
         ...
 
     def take_all(self, which: str) -> None:
-        """Take the version of a side, or the higher one, of every provider."""
+        """Select one side's version, or the higher version, for every provider."""
         ...
 
     def look(self, *, writing: bool) -> None:
-        """Show the difference, and write it when a person agrees."""
+        """Show the diff. If `writing` is true, write the file once the user confirms."""
         ...
 
 
 class OutsideWork(Protocol):
-    """Leaves for other programs of the operator, and writes files to hand on."""
+    """Launches external programs and exports reports."""
 
     def edit(self, path: Path, line: int) -> None:
-        """Open a lock file in the operator's editor, and review what was saved."""
+        """Open a lock file in the user's editor and reload it afterwards."""
         ...
 
     def browse(self, address: str) -> None:
-        """Open an address in the operator's browser."""
+        """Open a URL in the user's browser."""
         ...
 
     def export(self, path: Path, files: Iterable[Path]) -> None:
-        """Write the review of some lock files, with its decisions, to a file that is not there yet."""
+        """Export the reviews and their decisions to a new file."""
         ...
 
 
 class ReviewApp(Protocol):
-    """The app, as far as its screens know it."""
+    """The app's interface for screens."""
 
     files: Files
     session: Session
-    """Of the file that is selected or open."""
+    """The selected file's session."""
     modules: ModulesState
-    """The module calls that the screen of modules shows."""
     resolving: ResolvingState
-    """The lock file in conflict that the screen of one shows."""
     setup: ReviewSetup
-    """What this run goes by; another one where a base is chosen."""
+    """The run's configuration. Replaced when the base revision changes."""
     reaction: float
-    """Seconds until what has changed counts as seen; 0 for as soon as it was drawn."""
+    """How long a change must be visible before it is treated as seen. Zero means as soon as it is drawn."""
 
     @property
-    def lock_file_title(self) -> str:
-        """What the screen calls the selected file."""
-        ...
+    def lock_file_title(self) -> str: ...
 
     @property
-    def audits(self) -> Audits:
-        """Reads and audits."""
-        ...
+    def audits(self) -> Audits: ...
 
     @property
-    def writing(self) -> Writing:
-        """Writes lock files."""
-        ...
+    def writing(self) -> Writing: ...
 
     @property
-    def standards(self) -> StandardsChanges:
-        """Changes policy, approvals and base."""
-        ...
+    def standards(self) -> StandardsChanges: ...
 
     @property
-    def module_work(self) -> ModuleWork:
-        """Reads, asks, accepts and pins modules."""
-        ...
+    def module_work(self) -> ModuleWork: ...
 
     @property
-    def resolving_work(self) -> ResolvingWork:
-        """Resolves a lock file in conflict."""
-        ...
+    def resolving_work(self) -> ResolvingWork: ...
 
     @property
-    def outside(self) -> OutsideWork:
-        """Edits, browses and exports."""
-        ...
+    def outside(self) -> OutsideWork: ...
 
     def show(self, files: Files) -> None:
-        """Take over another state of the files. Every screen shows it at once."""
+        """Replace the file state, which updates every screen."""
         ...
 
     def decide(self, decisions: Decisions) -> int:
-        """Take over other decisions, and return in how many other files they follow: those with the same entry."""
+        """Apply decisions and return how many other files with the same entry they affected."""
         ...
 
     def say(self, sentence: str) -> None:
-        """Tell a person something short, in our own words, on the uppermost screen that can."""
+        """Show a short message on the topmost screen that supports it."""
         ...
 
-    def show_fault(self, error: BaseException) -> None:
-        """Show a fault of our own as what it is."""
-        ...
+    def show_fault(self, error: BaseException) -> None: ...
 
 
 def app_of(screen: Screen[Any]) -> ReviewApp:
-    """The app of a screen, by its type."""
     return cast("ReviewApp", screen.app)

@@ -1,4 +1,4 @@
-"""What a screen that lies over a review knows of it."""
+"""The protocol through which an overlay accesses the review screen."""
 
 from __future__ import annotations
 
@@ -10,52 +10,34 @@ from lockwarden.tui.state.session import Session
 
 
 class ReviewBelow(Protocol):
-    """A review screen: where a person is in it, and what its keys do."""
+    """The state and actions of a review screen."""
 
     state: ReviewState
 
     @property
-    def session(self) -> Session:
-        """What the app knows now."""
-        ...
+    def session(self) -> Session: ...
 
     @property
     def review(self) -> Review:
-        """The review; only where there is one."""
+        """The current review. Only valid once the lock file has loaded."""
         ...
 
     def why_not(self, action: str) -> str:
-        """Why the action does nothing now; empty when it does something."""
+        """Return why an action is disabled, or an empty string."""
         ...
 
-    def give_up_marks(self) -> None:
-        """Mean the selected hash alone."""
-        ...
+    def give_up_marks(self) -> None: ...
 
-    def focus_pane(self) -> None:
-        """Put the focus where the state says it is."""
-        ...
+    def focus_pane(self) -> None: ...
 
-    def action_browse(self) -> None:
-        """Open an address of what is selected."""
-        ...
+    def action_browse(self) -> None: ...
 
-    def action_edit(self) -> None:
-        """Open the lock file in the operator's editor."""
-        ...
+    def action_edit(self) -> None: ...
 
-    def action_decide(self) -> None:
-        """Go round the decisions of what is selected."""
-        ...
+    def action_decide(self) -> None: ...
 
-    def action_record(self) -> None:
-        """Record that what is selected is accepted."""
-        ...
+    def action_record(self) -> None: ...
 
-    def action_undo(self) -> None:
-        """Take the last decision back."""
-        ...
+    def action_undo(self) -> None: ...
 
-    def action_copy(self) -> None:
-        """Copy the whole hash."""
-        ...
+    def action_copy(self) -> None: ...

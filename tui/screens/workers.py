@@ -1,4 +1,4 @@
-"""Workers of the app's parts: what they start, and waiting for the end of it."""
+"""Start and await the controllers' background workers."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from textual.worker import Worker, WorkerCancelled, WorkerFailed
 def run_in_worker(
     host: App[int], work: Callable[[], Coroutine[Any, Any, None]], *, group: str, exclusive: bool = True
 ) -> Worker[None]:
-    """Start a worker that the app hears of when it fails; an `exclusive` one ends the others of its group."""
+    """Start a worker whose failure is reported to the app. An `exclusive` worker cancels the others in its group."""
     return host.run_worker(work, group=group, exclusive=exclusive, exit_on_error=False)
 
 
 async def end_of(worker: Worker[None] | None) -> None:
-    """Wait until a worker has ended, however it ends."""
+    """Wait for a worker to finish, ignoring cancellation and failure."""
     if worker is not None and not worker.is_finished:
         with contextlib.suppress(WorkerCancelled, WorkerFailed):
             await worker.wait()

@@ -1,4 +1,4 @@
-"""The repositories that an OCI mirror's registry lists, asked for when a person selects the mirror."""
+"""List an OCI mirror's repositories when the user selects the mirror."""
 
 from __future__ import annotations
 
@@ -31,62 +31,60 @@ _AGAIN: Final = "enter asks again"
 
 
 class RepositoryList(Struct, frozen=True, kw_only=True):
-    """What is known of the repositories that fit a template."""
+    """The result of listing the repositories that match a template."""
 
     look: Look
     message: str
     hint: str = ""
     locked: tuple[str, ...] = ()
-    """Paths of the repositories that are of locked providers."""
+    """Repository paths of locked providers."""
     others: tuple[str, ...] = ()
     final: bool = True
-    """Whether asking again would change nothing that a person waits for."""
+    """False if a retry could change the result."""
 
 
 def locked_repositories(source: SourceSpec, addresses: Iterable[ProviderAddress]) -> frozenset[OciRepository]:
-    """The repositories of these providers at an OCI mirror, as far as it serves them."""
-    found: set[OciRepository] = set()
+    """Return the repositories of the providers that this OCI mirror serves."""
+    repositories: set[OciRepository] = set()
     for address in addresses:
         if source.method is None or source.method.selects(address):
             try:
-                found.add(repository_of(repository_names(source.location, source.method), address))
+                repositories.add(repository_of(repository_names(source.location, source.method), address))
             except InputError:
-                continue  # the audit tells of a provider that can have no repository
-    return frozenset(found)
+                continue  # The audit reports providers without a valid repository name.
+    return frozenset(repositories)
 
 
 def registry_in(location: str) -> str:
-    """The registry that a template names, as far as it does."""
     return location.removeprefix("oci://").partition("/")[0]
 
 
 def asking(registry: str) -> RepositoryList:
-    """Nothing yet, since it is being asked for."""
     return RepositoryList(look=WAITING, message=f"asking {registry} for its repositories")
 
 
 def listed_by(
     registry: str, repositories: Sequence[OciRepository], locked: Collection[OciRepository]
 ) -> RepositoryList:
-    """What the registry listed, and of that what fits; perhaps nothing."""
+    """Summarize the matching repositories, separating those of locked providers."""
     if not repositories:
         return RepositoryList(
             look=OUTCOMES[Outcome.NOT_THERE],
             message=f"{registry} lists no repository that fits the template",
             hint=f"registries may leave some out of their list; {_BY_NAME}",
         )
-    said = f"{registry} lists {counted(len(repositories), 'repository that fits', 'repositories that fit')}"
-    theirs = tuple(repository.path for repository in repositories if repository in locked)
+    summary = f"{registry} lists {counted(len(repositories), 'repository that fits', 'repositories that fit')}"
+    locked_paths = tuple(repository.path for repository in repositories if repository in locked)
     return RepositoryList(
         look=OUTCOMES[Outcome.ANSWERED],
-        message=f"{said}; locked providers among them: {len(theirs)} of {len(locked)}" if locked else said,
-        locked=theirs,
+        message=f"{summary}; locked providers among them: {len(locked_paths)} of {len(locked)}" if locked else summary,
+        locked=locked_paths,
         others=tuple(repository.path for repository in repositories if repository not in locked),
     )
 
 
 def not_found(error: LockwardenError) -> RepositoryList:
-    """Why there is no list: that a registry does not offer one is a fact about it, anything else went wrong."""
+    """Describe a failed listing. A registry without a catalog gets a note; other errors can be retried."""
     if isinstance(error, NotThereError):
         return RepositoryList(look=TONES[Tone.NOTE], message=error.message, hint=error.hint or _BY_NAME)
     hint = join_hints((error.hint, _AGAIN))
@@ -94,26 +92,26 @@ def not_found(error: LockwardenError) -> RepositoryList:
 
 
 def render_repositories(known: RepositoryList, width: int, *, most: int) -> Iterator[Content]:
-    """It in lines of this width, with at most so many repositories, those of locked providers first."""
+    """Render up to `limit` repositories, those of locked providers first."""
     yield from sentence(known.look, known.message, width)
     yield from advice(known.hint, width)
     names = [*((path, "") for path in known.locked), *((path, QUIET) for path in known.others)]
-    # “And 1 more” would take the line of that one.
-    shown = names if len(names) <= most else names[: most - 1]
-    for path, style in shown:
+    # Avoid "and 1 more", which takes as much space as the entry it replaces.
+    visible = names if len(names) <= most else names[: most - 1]
+    for path, style in visible:
         yield Content("    ") + plain(shorten_start(path, max(1, width - 4)), style)
-    if left := len(names) - len(shown):
-        yield Content("    ") + plain(f"and {left:,} more", QUIET)
+    if hidden_count := len(names) - len(visible):
+        yield Content("    ") + plain(f"and {hidden_count:,} more", QUIET)
 
 
 _GROUP: Final = "repositories"
 _OTHER_LINES: Final = 21
-"""Lines that a screen should have left for the sources and the platforms."""
+"""Screen lines reserved for the source and platform lists."""
 _FEWEST: Final = 3
 
 
 class RepositoryView(ProseView):
-    """Shows the list of one source at a time, and asks for each list once."""
+    """Shows one source's repositories at a time and caches each listing."""
 
     def __init__(
         self,
@@ -121,7 +119,7 @@ class RepositoryView(ProseView):
         addresses: Callable[[], tuple[ProviderAddress, ...]],
         show_fault: Callable[[BaseException], None],
     ) -> None:
-        """`addresses` are those of the locked providers; a fault of our own is told to `show_fault`."""
+        """`addresses` returns the locked providers. `on_error` receives internal errors."""
         super().__init__(id="repositories")
         self._list_repositories, self._addresses, self._show_fault = list_repositories, addresses, show_fault
         self.display = False
@@ -129,7 +127,7 @@ class RepositoryView(ProseView):
         self._known: dict[SourceSpec, RepositoryList] = {}
 
     def show_source(self, source: SourceSpec | None) -> None:
-        """Show the list of this source, and ask for it where it is not known; other kinds of sources have none."""
+        """Show an OCI mirror's repositories, fetching them if necessary. Hide the view for other sources."""
         before = self._source
         self._source = source if source is not None and source.kind is SourceKind.OCI_MIRROR else None
         self._draw()
@@ -139,9 +137,9 @@ class RepositoryView(ProseView):
                 self._ask(self._source)
 
     def ask_again(self) -> None:
-        """Ask once more where the list could not be had."""
-        known = None if self._source is None else self._known.get(self._source)
-        if self._source is not None and known is not None and not known.final:
+        """Fetch the listing again if it failed."""
+        listing = None if self._source is None else self._known.get(self._source)
+        if self._source is not None and listing is not None and not listing.final:
             del self._known[self._source]
             self._draw()
             self._ask(self._source)
@@ -149,9 +147,9 @@ class RepositoryView(ProseView):
     @work(group=_GROUP, exclusive=True, exit_on_error=False)
     async def _ask(self, source: SourceSpec) -> None:
         try:
-            listed = await self._list_repositories(source)
+            repositories = await self._list_repositories(source)
             locked = locked_repositories(source, self._addresses())
-            self._known[source] = listed_by(registry_in(source.location), listed, locked)
+            self._known[source] = listed_by(registry_in(source.location), repositories, locked)
         except LockwardenError as error:
             self._known[source] = not_found(error)
         self._draw()
@@ -159,11 +157,10 @@ class RepositoryView(ProseView):
     def _draw(self) -> None:
         self.display = self._source is not None
         if self._source is not None:
-            known = self._known.get(self._source) or asking(registry_in(self._source.location))
-            most = max(_FEWEST, self.screen.size.height - _OTHER_LINES)
-            self.show(lambda width: lines(*render_repositories(known, width, most=most)))
+            listing = self._known.get(self._source) or asking(registry_in(self._source.location))
+            limit = max(_FEWEST, self.screen.size.height - _OTHER_LINES)
+            self.show(lambda width: lines(*render_repositories(listing, width, most=limit)))
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
-        """Show a fault of our own as what it is."""
         if event.state is WorkerState.ERROR and event.worker.error is not None:
             self._show_fault(event.worker.error)

@@ -1,4 +1,4 @@
-"""Where to ask and for which platforms: add and remove sources, pick platforms, run the audit again."""
+"""The screen for choosing sources and platforms and re-running the audit."""
 
 from __future__ import annotations
 
@@ -42,21 +42,20 @@ _EVERYWHERE: Final = "and more until every locked hash is explained"
 
 
 class SourcesScreen(SpeakingScreen):
-    """Holds a draft; nothing changes before the audit is run again."""
+    """Edits a draft that takes effect when the audit is re-run."""
 
     CSS_PATH = "sources.tcss"
     AUTO_FOCUS = "#sources"
     BINDINGS: ClassVar[list[BindingType]] = list(SOURCES_BINDINGS)
 
     def __init__(self, choice: SourceChoice, selected: ProviderAddress | None = None) -> None:
-        """`selected` is the provider for which each source tells whether it is asked."""
+        """Each source shows whether it serves the `selected` provider."""
         super().__init__()
         self._choice = self._in_use = choice
         self._selected = selected
         self._typing = TypingAhead(self, self._type)
 
     def compose(self) -> ComposeResult:
-        """Sources, platforms, answers."""
         with VerticalScroll(id="body", can_focus=False):
             with Vertical(id="source-box", classes="box"):
                 yield VimList(id="sources", markup=False, compact=True)
@@ -81,40 +80,38 @@ class SourcesScreen(SpeakingScreen):
         yield Notice()
 
     def _modes(self) -> Iterator[tuple[str, Content, bool]]:
-        named = ", ".join(sorted(str(platform) for platform in self._choice.named))
-        meanings = {
-            PlatformMode.AUTO: f"{named}, {_EVERYWHERE}",
+        platform_names = ", ".join(sorted(str(platform) for platform in self._choice.named))
+        descriptions = {
+            PlatformMode.AUTO: f"{platform_names}, {_EVERYWHERE}",
             PlatformMode.CURRENT: f"{self._choice.current} alone",
             PlatformMode.ALL: "every platform of each release",
             PlatformMode.CHOSEN: "those that are ticked below",
         }
         for mode in PlatformMode:
-            told = spaced(Content.styled(f"{mode:<8}", "bold"), plain(meanings[mode]), gap=1)
-            yield mode, told, mode is self._choice.mode
+            text = spaced(Content.styled(f"{mode:<8}", "bold"), plain(descriptions[mode]), gap=1)
+            yield mode, text, mode is self._choice.mode
 
     def on_mount(self) -> None:
-        """Begin with what is in use, and follow what the sources say."""
-        for each in self.query(Input):
-            each.cursor_blink = False
+        for field in self.query(Input):
+            field.cursor_blink = False
         self.query_one("#source-box").border_title = Content("Sources")
         self.query_one("#platform-box").border_title = Content("Platforms")
         self.watch(self.app, "session", self._draw_sources, init=False)
         self._draw_platforms()
 
     def on_resize(self) -> None:
-        """Fit the lines to another width."""
         self._draw_sources()
 
     def _draw_sources(self) -> None:
         session = self.lockwarden.session
-        listed = self.query_one("#sources", OptionList)
-        at = listed.highlighted
+        option_list = self.query_one("#sources", OptionList)
+        index = option_list.highlighted
         width = max(20, self.size.width - 6)
-        told = source_lines(self._choice, session.sources, session.review, self._selected)
+        rows = source_lines(self._choice, session.sources, session.review, self._selected)
         name = "" if self._selected is None else f"{self._selected.namespace}/{self._selected.type}"
-        listed.set_options(Option(drawn_source(line, width, name)) for line in told)
-        if listed.option_count:
-            listed.highlighted = min(at or 0, listed.option_count - 1)
+        option_list.set_options(Option(drawn_source(line, width, name)) for line in rows)
+        if option_list.option_count:
+            option_list.highlighted = min(index or 0, option_list.option_count - 1)
         self._show_repositories()
 
     def _addresses(self) -> tuple[ProviderAddress, ...]:
@@ -123,9 +120,8 @@ class SourcesScreen(SpeakingScreen):
 
     @property
     def _chosen(self) -> SourceSpec | None:
-        """The source that the cursor is on."""
-        place = self.query_one("#sources", OptionList).highlighted
-        return self._choice.sources[place] if place is not None and place < len(self._choice.sources) else None
+        index = self.query_one("#sources", OptionList).highlighted
+        return self._choice.sources[index] if index is not None and index < len(self._choice.sources) else None
 
     @on(OptionList.OptionHighlighted, "#sources")
     def _show_repositories(self) -> None:
@@ -138,12 +134,12 @@ class SourcesScreen(SpeakingScreen):
 
     def _draw_platforms(self) -> None:
         self.query_one("#mode", Picker).show(self._modes())
-        known = known_platforms(self.lockwarden.session.review, self._choice)
-        ticks = ((str(platform), plain(str(platform)), platform in self._choice.chosen) for platform in known)
-        self.query_one("#ticks", Picker).show(ticks)
-        chosen = self._choice.mode is PlatformMode.CHOSEN
-        self.query_one("#ticks").display = chosen
-        self.query_one("#other").display = chosen
+        platforms = known_platforms(self.lockwarden.session.review, self._choice)
+        options = ((str(platform), plain(str(platform)), platform in self._choice.chosen) for platform in platforms)
+        self.query_one("#ticks", Picker).show(options)
+        is_manual = self._choice.mode is PlatformMode.CHOSEN
+        self.query_one("#ticks").display = is_manual
+        self.query_one("#other").display = is_manual
 
     def _show_problem(self, where: str, message: str, hint: str = "") -> None:
         rows = [*hanging(Content("✗ "), plain(on_screen(message), "$text-error"), max(20, self.size.width - 6))]
@@ -160,22 +156,22 @@ class SourcesScreen(SpeakingScreen):
             self._take_source(event.input)
 
     def _take_source(self, line: Input) -> bool:
-        """Add the source that was typed; say why not, where it is none."""
+        """Add the entered source. If it is invalid, show an error and return False."""
         try:
             spec = self.lockwarden.setup.parse_source(line.value.strip())
         except InputError as error:
             self._show_problem("#source-problem", error.message, error.hint)
             return False
-        known = spec in self._choice.sources
+        is_duplicate = spec in self._choice.sources
         self._choice = self._choice.with_source(spec)
-        self._show_problem("#source-problem", "this source is in the list already" if known else "")
-        line.value = "" if not known else line.value
+        self._show_problem("#source-problem", "this source is in the list already" if is_duplicate else "")
+        line.value = "" if not is_duplicate else line.value
         self._draw_sources()
         self.query_one("#sources", OptionList).highlighted = self._choice.sources.index(spec)
         return True
 
     def _take_platform(self, line: Input) -> bool:
-        """Add the platform that was typed; say why not, where it is none."""
+        """Add the entered platform. If it is invalid, show an error and return False."""
         try:
             platform = Platform.parse(line.value.strip())
         except InputError as error:
@@ -199,7 +195,7 @@ class SourcesScreen(SpeakingScreen):
 
     @on(Button.Pressed, "#run")
     def action_run(self) -> None:
-        """Run the audit with this choice; one that is still running is given up."""
+        """Run the audit with the draft, cancelling any running audit."""
         if self._choice.problem:
             self._show_problem(
                 "#source-problem" if not self._choice.sources else "#platform-problem", self._choice.problem
@@ -213,14 +209,14 @@ class SourcesScreen(SpeakingScreen):
 
     @property
     def _changed(self) -> bool:
-        """Whether the draft differs from what the last audit asked, so that leaving would lose it."""
-        before, now = self._in_use, self._choice
-        typed = any(each.value.strip() for each in self.query(Input))
-        return typed or (now.sources, now.choice) != (before.sources, before.choice)
+        """Whether the draft differs from the last audit's sources and platforms."""
+        applied, draft = self._in_use, self._choice
+        has_input = any(field.value.strip() for field in self.query(Input))
+        return has_input or (draft.sources, draft.choice) != (applied.sources, applied.choice)
 
     @on(Button.Pressed, "#back")
     def action_close(self) -> None:
-        """Go back without a change; out of a line, go back to the list. What was not asked yet is not lost unsaid."""
+        """Leave the focused input, or close the screen after prompting about unapplied changes."""
         if isinstance(self.focused, Input):
             self.query_one("#sources", OptionList).focus()
         elif self._changed:
@@ -236,7 +232,7 @@ class SourcesScreen(SpeakingScreen):
             self._ask_with_what_is_typed()
 
     def _ask_with_what_is_typed(self) -> None:
-        """Take over what stands in the lines, and ask; stay where that cannot be read."""
+        """Add any pending input and run the audit. Stay on the screen if an input is invalid."""
         source, platform = self.query_one("#new-source", Input), self.query_one("#new-platform", Input)
         if source.value.strip() and not self._take_source(source):
             source.focus()
@@ -246,44 +242,42 @@ class SourcesScreen(SpeakingScreen):
             self.action_run()
 
     def on_paste(self, event: events.Paste) -> None:
-        """Take what is pasted as a source, also where the line has not the focus."""
+        """Paste into the source input, even if it is not focused."""
         lines = said_lines(event.text)
         self._type("".join(lines[:1]))
         if len(lines) > 1:
             self.say(LineInput.LinesLeftOut(len(lines)).told)
 
     def takes(self, event: events.Key) -> bool:
-        """Begin to type a source out of the list."""
+        """Redirect typing from the source list to the source input."""
         in_list = self.focused is not None and self.focused.id == "sources"
         return self._typing.takes(event, self.lockwarden.reaction if in_list else None) or super().takes(event)
 
     def _type(self, text: str) -> None:
-        line = self.query_one("#new-source", Input)
-        self.set_focus(line)
-        line.value += text
-        line.cursor_position = len(line.value)
+        field = self.query_one("#new-source", Input)
+        self.set_focus(field)
+        field.value += text
+        field.cursor_position = len(field.value)
 
     def why_not(self, action: str) -> str:
-        """Why a key does nothing now. Only a mirror can be trusted in the origin's place."""
-        chosen = self._chosen if action == "trust" and self.is_mounted else None
-        mirror = chosen is not None and chosen.kind in _MIRRORS
+        """Disable the trust action unless a mirror is selected."""
+        source = self._chosen if action == "trust" and self.is_mounted else None
+        mirror = source is not None and source.kind in _MIRRORS
         return "" if action != "trust" or mirror else "only a mirror can be trusted in the origin's place"
 
     def action_trust(self) -> None:
-        """Choose for which providers, look at what is written, and write it."""
-        if (chosen := self._chosen) is not None:
-            self.lockwarden.standards.trust_mirror(chosen)
+        """Trust the selected mirror in the policy."""
+        if (source := self._chosen) is not None:
+            self.lockwarden.standards.trust_mirror(source)
 
     def action_add(self) -> None:
-        """Put the cursor where a source is typed."""
+        """Focus the source input."""
         self.set_focus(self.query_one("#new-source"))
 
     def action_help(self) -> None:
-        """Show all keys."""
         self.app.push_screen(HelpScreen(self))
 
     def action_remove(self) -> None:
-        """Take the selected source out."""
-        if (chosen := self._chosen) is not None:
-            self._choice = self._choice.without_source(chosen)
+        if (source := self._chosen) is not None:
+            self._choice = self._choice.without_source(source)
             self._draw_sources()

@@ -1,4 +1,4 @@
-"""What is told of each source that a person may choose: who it serves by the configuration, and what it said last."""
+"""Build and render the rows of the source list."""
 
 from __future__ import annotations
 
@@ -23,38 +23,38 @@ from lockwarden.tui.state.source_choice import SourceChoice
 
 
 class SourceLine(Struct, frozen=True, kw_only=True):
-    """One source of the choice, and what it said last."""
+    """A source and its latest result."""
 
     spec: SourceSpec
     ref: SourceRef
     look: Look
     said: str
     configured: str = ""
-    """What the CLI configuration says of it and where; empty when a person named it."""
+    """The source's rules and location in the CLI configuration. Empty if the user added it."""
     serves: bool | None = None
-    """Whether the selected provider is asked for here; None while every source serves everything."""
+    """Whether the source serves the selected provider. None if all sources serve all providers."""
 
 
 def source_lines(
     choice: SourceChoice, asked: tuple[SourceSpec, ...], review: Review | None, selected: ProviderAddress | None = None
 ) -> tuple[SourceLine, ...]:
-    """Every source of the choice; `asked` are those that the review's audits are of."""
+    """Return a row for each source in the draft. `audited` lists the sources used by the last audit."""
     ids = {spec: ref.id for spec, ref in zip(asked, name_sources(asked), strict=True)}
-    matters = selected is not None and any(spec.method is not None for spec in choice.sources)
-    found: list[SourceLine] = []
+    has_routing = selected is not None and any(spec.method is not None for spec in choice.sources)
+    rows: list[SourceLine] = []
     for spec, ref in zip(choice.sources, name_sources(choice.sources), strict=True):
-        look, said = _said(_answers(review, ids.get(spec, "")))
-        found.append(
+        indicator, status = _said(_answers(review, ids.get(spec, "")))
+        rows.append(
             SourceLine(
                 spec=spec,
                 ref=ref,
-                look=look,
-                said=said,
+                look=indicator,
+                said=status,
                 configured=f"{selection_words(spec.method)}, {spec.method.origin}" if spec.method is not None else "",
-                serves=_serves(spec, selected, _audit_of(review, selected), ids) if selected and matters else None,
+                serves=_serves(spec, selected, _audit_of(review, selected), ids) if selected and has_routing else None,
             )
         )
-    return tuple(found)
+    return tuple(rows)
 
 
 def _audit_of(review: Review | None, address: ProviderAddress | None) -> Audit | None:
@@ -63,9 +63,9 @@ def _audit_of(review: Review | None, address: ProviderAddress | None) -> Audit |
 
 
 def _serves(spec: SourceSpec, address: ProviderAddress, audit: Audit | None, ids: Mapping[SourceSpec, str]) -> bool:
-    """Whether a source is asked for a provider: as its audit had it, else by the patterns alone."""
+    """Return True if the audit queried this source for the provider, falling back to the source's patterns."""
     if audit is not None and spec in ids:
-        return any(answer.source.id == ids[spec] for answer in audit.source_answers)
+        return any(result.source.id == ids[spec] for result in audit.source_answers)
     return spec.method is None or spec.method.selects(address)
 
 
@@ -73,38 +73,42 @@ def _answers(review: Review | None, source: str) -> list[SourceAnswer]:
     audits = (
         [provider.audit for provider in review.providers if provider.audit is not None] if review is not None else []
     )
-    return [answer for audit in audits for answer in audit.source_answers if answer.source.id == source]
+    return [result for audit in audits for result in audit.source_answers if result.source.id == source]
 
 
 def _said(source_answers: list[SourceAnswer]) -> tuple[Look, str]:
     if not source_answers:
         return WAITING, "not asked yet"
-    outcomes = Counter(answer.outcome for answer in source_answers)
+    outcomes = Counter(result.outcome for result in source_answers)
     worst = next(outcome for outcome in reversed(Outcome) if outcomes[outcome])
     if worst is Outcome.ANSWERED:
         return OUTCOMES[worst], f"answered for {counted(len(source_answers), 'provider')}"
     parts = [f"{outcomes[outcome]} {outcome.label}" for outcome in Outcome if outcomes[outcome]]
     detail = next(
-        (answer.detail for answer in source_answers if answer.outcome is worst and answer.detail),
+        (result.detail for result in source_answers if result.outcome is worst and result.detail),
         "",
     )
     return OUTCOMES[worst], ", ".join(parts) + (f": {on_screen(detail)}" if detail else "")
 
 
 def drawn_source(line: SourceLine, width: int, selected: str) -> Content:
-    """A source: what and where it is, what it said last, what the configuration says, who is asked for here."""
+    """Render a source's name, kind, location, latest result and configuration."""
     name = plain(shorten(line.ref.id, width // 2), "bold")
     kind = plain("" if line.ref.kind == line.ref.id else line.ref.kind.label, QUIET)
-    room = width - name.cell_length - kind.cell_length - 6
-    place = plain(shorten(line.ref.location, room)) if room > 8 and line.ref.location != line.ref.id else Content("")
-    said = next(sentence(line.look, line.said, max(10, width - 4)))
-    below = [said, *_configured(line, max(10, width - 4), selected)]
-    return Content("\n").join([spaced(name, kind, place), *(Content("  ") + content for content in below)])
+    available = width - name.cell_length - kind.cell_length - 6
+    location = (
+        plain(shorten(line.ref.location, available))
+        if available > 8 and line.ref.location != line.ref.id
+        else Content("")
+    )
+    status = next(sentence(line.look, line.said, max(10, width - 4)))
+    details = [status, *_configured(line, max(10, width - 4), selected)]
+    return Content("\n").join([spaced(name, kind, location), *(Content("  ") + content for content in details)])
 
 
 def _configured(line: SourceLine, width: int, selected: str) -> Iterator[Content]:
     if line.configured:
         yield from hanging(Content("  "), plain(line.configured, QUIET), width)
     if line.serves is not None:
-        words = f"serves {selected}" if line.serves else f"is not asked for {selected}"
-        yield from sentence(TONES[Tone.FOR if line.serves else Tone.NOTE], words, width)
+        message = f"serves {selected}" if line.serves else f"is not asked for {selected}"
+        yield from sentence(TONES[Tone.FOR if line.serves else Tone.NOTE], message, width)

@@ -1,1 +1,1 @@
-"""What the screens show, as frozen values."""
+"""Immutable screen state and its transitions."""

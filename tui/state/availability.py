@@ -1,4 +1,4 @@
-"""Which actions of the review mean something now, and for those that do not, why. Pure."""
+"""Determine which review actions are disabled, and why."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _NO_CHANGE = "no decision changes the lock file yet"
 
 
 def why_not(action: str, session: Session, state: ReviewState) -> str:
-    """Why the action does nothing now, in a sentence of our own; empty when it does something."""
+    """Return why an action is disabled, or an empty string if it is available."""
     if action in _ALWAYS:
         return ""
     if action == "ask_again":

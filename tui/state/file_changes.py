@@ -1,4 +1,4 @@
-"""The lock files that decisions change, as a person is shown them before they are written. Pure."""
+"""Compute the pending lock file changes for preview."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from lockwarden.tui.state.files import Files
 
 
 class Changed(Struct, frozen=True, kw_only=True):
-    """One lock file that decisions change: as it was read, and its bytes as decided."""
+    """A lock file as it was read, and its contents with the decisions applied."""
 
     path: Path
     before: LockFile
     after: bytes
     review: Review
     warnings: tuple[WriteWarning, ...]
-    """What writing it would cause; the same entry in other files causes the same."""
+    """Warnings for this write. Identical entries in other files produce equal warnings."""
 
 
 def changed_files(files: Files, second_reader: SecondReader) -> tuple[Changed, ...]:
-    """What the files are as decided. It takes a while for many of them. Raises LockwardenError."""
+    """Apply the unsaved decisions in memory. Slow for many files, and may raise LockwardenError."""
     reviews = ((path, files.sessions[path].review) for path in files.unwritten)
     return tuple(
         Changed(
@@ -43,5 +43,8 @@ def changed_files(files: Files, second_reader: SecondReader) -> tuple[Changed, .
 
 
 def shown_of(changed: Sequence[Changed]) -> list[object]:
-    """Everything that a person was shown of the changes, to be compared."""
-    return [(each.path, each.before.data, each.after, to_think_of(each.review), each.warnings) for each in changed]
+    """Return everything that the preview shows, to detect whether it is out of date."""
+    return [
+        (change.path, change.before.data, change.after, to_think_of(change.review), change.warnings)
+        for change in changed
+    ]

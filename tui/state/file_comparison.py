@@ -1,4 +1,4 @@
-"""What the lock files of a run are beside each other: which come first, and what they lock differently. Pure."""
+"""Sort the lock files of a run and detect drift between them."""
 
 from __future__ import annotations
 
@@ -12,32 +12,32 @@ from lockwarden.tui.state.files import Files, held_against_each_other, reviews_o
 
 
 def compared(files: Files) -> Files:
-    """All files were read: what the change touches comes first, and what the files lock differently is found anew.
+    """Sort changed files first and recompute drift.
 
-    With a base, what cannot be read comes before all others: the change may have made it so.
-    Where nobody has moved yet, the first of them is selected.
+    With a base revision, unreadable files come before all others, since the change may have broken them. The first file
+    is selected unless the user has moved the cursor.
     """
-    before = next(iter(files.sessions), files.current)
-    order = sorted(files.sessions.items(), key=lambda each: (not each[1].may_be_changed, each[1].changed))
-    untouched = files.current == before
+    first_path = next(iter(files.sessions), files.current)
+    order = sorted(files.sessions.items(), key=lambda item: (not item[1].may_be_changed, item[1].changed))
+    untouched = files.current == first_path
     files = replace(files, sessions=MappingProxyType(dict(order)), current=order[0][0] if untouched else files.current)
     by_path: defaultdict[str, list[Drift]] = defaultdict(list)
-    apart = Counter[str]()
+    drift_counts = Counter[str]()
     lock_files = tuple(review.lock_file for review in reviews_of(files))
     for drift in loudest_drift_first(drift_of(lock_files)):
-        for form in drift.forms:
-            for path in form.paths:
+        for variant in drift.forms:
+            for path in variant.paths:
                 by_path[path].append(drift)
-                apart[path] += form.stands_out
-    both: defaultdict[str, dict[BothRegistries, None]] = defaultdict(dict)
-    for each in under_both_registries(lock_files):
-        for _, paths in each.places:
+                drift_counts[path] += variant.stands_out
+    duplicates: defaultdict[str, dict[BothRegistries, None]] = defaultdict(dict)
+    for duplicate in under_both_registries(lock_files):
+        for _, paths in duplicate.places:
             for path in paths:
-                both[path].setdefault(each)
+                duplicates[path].setdefault(duplicate)
     files = held_against_each_other(files)
     return replace(
         files,
-        drifts=MappingProxyType({path: tuple(found) for path, found in by_path.items()}),
-        apart=MappingProxyType(+apart),
-        both=MappingProxyType({path: tuple(found) for path, found in both.items()}),
+        drifts=MappingProxyType({path: tuple(entries) for path, entries in by_path.items()}),
+        apart=MappingProxyType(+drift_counts),
+        both=MappingProxyType({path: tuple(entries) for path, entries in duplicates.items()}),
     )

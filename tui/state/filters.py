@@ -1,8 +1,8 @@
-"""The filter of the review: what is typed, what it means, what it matches. Pure.
+"""Parse and apply the review filter.
 
-`verdict:new`, `platform:linux_amd64`, `key:3F24`, `change:in`, `problem:new-signer` and `is:waiting` narrow by one
-property each; any other word must occur in the hash, its platform, its provider or a signer. Words of one property are
-alternatives; different ones must all hold. With `!` before it, a word hides what it would show.
+`verdict:new`, `platform:linux_amd64`, `key:3F24`, `change:in`, `problem:new-signer` and `is:waiting` each match one
+field. Any other term must occur in the hash, platform, provider or signer. Values of one field are alternatives, and
+different fields must all match. A leading `!` negates a term.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from lockwarden.core.values.severity import Severity
 
 FINDING: Final = "finding"
 APPROVED: Final = "approved"
-"""In the place of a verdict: findings that a record accepts. The verdicts themselves then mean the others."""
+"""A pseudo-verdict for approved findings, which do not match their actual verdict."""
 EXAMPLES: Final = "text, verdict:new, platform:linux_amd64, key:3F24"
 MORE_EXAMPLES: Final = "change:in, change:out, problem:new-signer, is:waiting, !verdict:confirmed"
 _PROPERTIES: Final = {
@@ -42,17 +42,16 @@ _PROBLEM_ALIASES: Final[Mapping[str, str]] = {
 _NOT: Final = "!"
 _STATES: Final = ("waiting",)
 _LIKE_A_PROPERTY: Final = re.compile(r"[A-Za-z]{3,}:(?!//)")
-"""What was probably meant to be a property; schemes of hashes are short, and URLs have two slashes."""
+"""Matches a likely field name. Hash schemes are shorter, and URLs continue with two slashes."""
 _SHOWN: Final = 8
-"""At most so many of the values that exist are named in a hint."""
 MOVES: Final = {"in": Moved.ADDED, "out": Moved.REMOVED}
-"""How filter and table call what a change did with a hash."""
+"""Labels for added and removed hashes in the filter and the table."""
 _MAX_TERMS: Final = 32
-"""Words of a filter that are read: it is read at every key."""
+"""Limits the work done on every keystroke."""
 
 
 class Filter(Struct, frozen=True, kw_only=True):
-    """A filter as it was typed, and what it means."""
+    """A parsed filter and its original text."""
 
     text: str = ""
     words: tuple[str, ...] = ()
@@ -63,17 +62,17 @@ class Filter(Struct, frozen=True, kw_only=True):
     problems: tuple[str, ...] = ()
     """Substrings of the codes or aliases of errors and warnings, including changes."""
     approved: bool = False
-    """Findings that a record accepts are let through, as those of `verdicts` are."""
+    """Whether approved findings match, in addition to `verdicts`."""
     waiting: bool = False
-    """Only what is not audited yet."""
+    """Whether only unaudited providers match."""
     excluded: tuple[Filter, ...] = ()
-    """What is hidden although the rest lets it through; each narrows by one thing."""
+    """One filter per negated term."""
     problem: str = ""
-    """Why a part of the text means nothing; that part is left out."""
+    """Why part of the text is invalid. That part is ignored."""
 
     @property
     def active(self) -> bool:
-        """Whether it hides anything at all."""
+        """Whether the filter has any conditions."""
         return bool(self.words or self.problems or self.waiting or self.excluded or self.by_hash)
 
     @property
@@ -82,32 +81,32 @@ class Filter(Struct, frozen=True, kw_only=True):
         return bool(self.verdicts or self.approved or self.platforms or self.keys or self.moves)
 
     def is_within(self, other: Filter) -> bool:
-        """Whether it shows nothing beyond what the other one shows, by the property that the other narrows by.
+        """Return True if this filter is at least as narrow as `other` on the field that `other` uses.
 
-        The other one is the filter of a count, which is marked as chosen then.
+        Used to highlight the active count in the status line.
         """
         if other.problems or other.waiting:
             return (self.problems, self.waiting) == (other.problems, other.waiting)
-        chosen = self.verdicts | ({APPROVED} if self.approved else set())
-        return bool(chosen) and chosen <= other.verdicts | ({APPROVED} if other.approved else set())
+        verdicts = self.verdicts | ({APPROVED} if self.approved else set())
+        return bool(verdicts) and verdicts <= other.verdicts | ({APPROVED} if other.approved else set())
 
 
 NO_FILTER: Final = Filter()
 
 
 def parse_filter(text: str) -> Filter:
-    """Read a filter. It is read at every key, so it never fails: what means nothing is named in `problem`."""
+    """Parse a filter. This runs on every keystroke, so errors are reported in `problem` rather than raised."""
     terms = text.split()[:_MAX_TERMS]
-    read = _read(term for term in terms if not term.startswith(_NOT))
+    positive = _read(term for term in terms if not term.startswith(_NOT))
     negated = [_read([term.removeprefix(_NOT)]) for term in terms if term.startswith(_NOT)]
-    problem = next((each.problem for each in (read, *negated) if each.problem), "")
-    excluded = tuple(each for each in negated if each.active)
-    return replace(read, text=text.strip(), excluded=excluded, problem=problem)
+    problem = next((part.problem for part in (positive, *negated) if part.problem), "")
+    excluded = tuple(part for part in negated if part.active)
+    return replace(positive, text=text.strip(), excluded=excluded, problem=problem)
 
 
 def _read(terms: Iterable[str]) -> Filter:
-    """What terms without a `!` mean."""
-    words: list[str] = []
+    """Parse terms that are not negated."""
+    text_terms: list[str] = []
     verdicts: set[Verdict] = set()
     platforms: list[str] = []
     keys: list[str] = []
@@ -117,22 +116,22 @@ def _read(terms: Iterable[str]) -> Filter:
     problem = ""
     for term in filter(None, terms):
         name, colon, value = term.partition(":")
-        values = [each for each in value.lower().split(",") if each]
+        values = [item for item in value.lower().split(",") if item]
         if not colon or name.lower() not in _PROPERTIES:
             if _LIKE_A_PROPERTY.match(term):
                 problem = f"nothing is filtered by “{name}”; there are {', '.join(_PROPERTIES)}"
             else:
-                words.append(term.lower())
+                text_terms.append(term.lower())
         elif not values:
             problem = f"{name.lower()}: needs a value, as in {name.lower()}:{_PROPERTIES[name.lower()]}"
         elif name.lower() == "verdict":
             approved = approved or APPROVED in values
-            found, unknown = _verdicts([each for each in values if each != APPROVED])
-            verdicts |= found
-            there = ", ".join((*Verdict, FINDING, APPROVED))
-            problem = f"no verdict is called “{unknown}”; there are {there}" if unknown else problem
+            matched, unknown = _verdicts([item for item in values if item != APPROVED])
+            verdicts |= matched
+            valid = ", ".join((*Verdict, FINDING, APPROVED))
+            problem = f"no verdict is called “{unknown}”; there are {valid}" if unknown else problem
         elif name.lower() == "change":
-            moves |= {MOVES[each] for each in values if each in MOVES}
+            moves |= {MOVES[item] for item in values if item in MOVES}
             problem = problem if set(values) <= set(MOVES) else "change: is in or out"
         elif name.lower() == "is":
             waiting = waiting or "waiting" in values
@@ -142,9 +141,9 @@ def _read(terms: Iterable[str]) -> Filter:
         elif name.lower() == "platform":
             platforms.extend(values)
         else:
-            keys.extend(each.upper() for each in values)
+            keys.extend(item.upper() for item in values)
     return Filter(
-        words=tuple(words),
+        words=tuple(text_terms),
         verdicts=frozenset(verdicts),
         platforms=tuple(platforms),
         keys=tuple(keys),
@@ -157,24 +156,26 @@ def _read(terms: Iterable[str]) -> Filter:
 
 
 def what_there_is(chosen: Filter, providers: Iterable[ProviderReview]) -> str:
-    """Which value of a filter nothing here has, and what there is instead; empty where each is found or may come."""
-    everything = tuple(providers)
-    if any(provider.waiting for provider in everything):
+    """Name a filter value that matches nothing and suggest alternatives. Empty while results are pending."""
+    reviews = tuple(providers)
+    if any(provider.waiting for provider in reviews):
         return ""
     parts = (chosen, *chosen.excluded)
-    for name, wanted, known in (
+    for name, requested, get_values in (
         ("platform", [platform for part in parts for platform in part.platforms], _platforms),
         ("key", [key for part in parts for key in part.keys], _signers),
         ("problem", [problem for part in parts for problem in part.problems], _problem_codes),
     ):
-        there = list(dict.fromkeys(each for provider in everything for each in known(provider))) if wanted else []
-        names = "\n".join(f"{each}\n{_named(each) if name == 'problem' else ''}" for each in there)
-        lacking = next((each for each in wanted if each not in names), "")
-        if lacking:
-            shown = ", ".join(sorted(there)[:_SHOWN]) + (
-                f" and {len(there) - _SHOWN} more" if len(there) > _SHOWN else ""
+        available = (
+            list(dict.fromkeys(value for provider in reviews for value in get_values(provider))) if requested else []
+        )
+        names = "\n".join(f"{value}\n{_named(value) if name == 'problem' else ''}" for value in available)
+        missing = next((value for value in requested if value not in names), "")
+        if missing:
+            suggestions = ", ".join(sorted(available)[:_SHOWN]) + (
+                f" and {len(available) - _SHOWN} more" if len(available) > _SHOWN else ""
             )
-            return f"no {name} here has “{lacking}”; there {f'are {shown}' if there else 'is none'}"
+            return f"no {name} here has “{missing}”; there {f'are {suggestions}' if available else 'is none'}"
     return ""
 
 
@@ -197,23 +198,23 @@ def _named(code: str) -> str:
 
 
 def _verdicts(values: list[str]) -> tuple[set[Verdict], str]:
-    """The verdicts that the values name by their beginning, and the first value that names none."""
-    found: set[Verdict] = set()
+    """Return the verdicts that the values match by prefix, and the first value that matches none."""
+    verdicts: set[Verdict] = set()
     unknown = ""
     for value in values:
         if FINDING.startswith(value) or value == f"{FINDING}s":
-            found |= {verdict for verdict in Verdict if verdict.is_finding}
+            verdicts |= {verdict for verdict in Verdict if verdict.is_finding}
             continue
-        named = {verdict for verdict in Verdict if verdict.startswith(value)}
-        found |= named
-        unknown = unknown or ("" if named else value)
-    return found, unknown
+        matches = {verdict for verdict in Verdict if verdict.startswith(value)}
+        verdicts |= matches
+        unknown = unknown or ("" if matches else value)
+    return verdicts, unknown
 
 
 def matches_row(chosen: Filter, provider: ProviderReview, row: HashRow) -> bool:
-    """Whether the row is shown. A provider whose audit has not ended has no verdicts yet, so none of them matches."""
+    """Return True if the row passes the filter. Unaudited providers match no verdict."""
     return _lets_through(chosen, provider, row) and not any(
-        _lets_through(each, provider, row) for each in chosen.excluded
+        _lets_through(exclusion, provider, row) for exclusion in chosen.excluded
     )
 
 
@@ -223,47 +224,47 @@ def _lets_through(chosen: Filter, provider: ProviderReview, row: HashRow) -> boo
     if (chosen.moves and row.moved not in chosen.moves) or not _has_what_is_of_all(chosen, provider):
         return False
     platforms = {str(platform) for platform in row.platforms}
-    if chosen.platforms and not any(wanted in name for wanted in chosen.platforms for name in platforms):
+    if chosen.platforms and not any(term in name for term in chosen.platforms for name in platforms):
         return False
-    known = row.disposition
-    others = {signer.name for signer in known.signed_otherwise_by}
-    signers = known.signed_by_fingerprints | known.signed_by_gpg_key_ids | others
-    if chosen.keys and not any(wanted in signer for wanted in chosen.keys for signer in signers):
+    disposition = row.disposition
+    others = {signer.name for signer in disposition.signed_otherwise_by}
+    signers = disposition.signed_by_fingerprints | disposition.signed_by_gpg_key_ids | others
+    if chosen.keys and not any(term in signer for term in chosen.keys for signer in signers):
         return False
     if not chosen.words:
         return True
     names = (str(provider.address), str(provider.entry.version), row.hash.text, row.label, *signers)
     haystack = "\n".join(names).lower()
-    return all(word in haystack for word in chosen.words)
+    return all(term in haystack for term in chosen.words)
 
 
 def _of_verdict(chosen: Filter, row: HashRow) -> bool:
-    """Whether the row counts as one of the verdicts; a finding that a record accepts counts as approved only."""
+    """Match the row's verdict. An approved finding matches only `verdict:approved`."""
     accepted = row.verdict.is_finding and not row.objects
     return chosen.approved if accepted else row.verdict in chosen.verdicts
 
 
 def _has_what_is_of_all(chosen: Filter, provider: ProviderReview) -> bool:
-    """Whether the provider as a whole has what the filter asks of it: that it waits, or has a problem."""
+    """Check the `is:` and `problem:` conditions, which apply to the whole provider."""
     if chosen.waiting and not provider.waiting:
         return False
     if not chosen.problems:
         return True
     codes = set(_problem_codes(provider))
     names = "\n".join((*codes, *map(_named, codes)))
-    return any(wanted in names for wanted in chosen.problems)
+    return any(term in names for term in chosen.problems)
 
 
 def matches_provider(chosen: Filter, provider: ProviderReview) -> bool:
-    """Whether the provider is listed: it has a row that is shown, or every word is in its own name."""
+    """Return True if any of the provider's rows, or its name, passes the filter."""
     if not _has_what_is_of_all(chosen, provider):
         return False
     if any(matches_row(chosen, provider, row) for row in provider.rows):
         return True
-    return _named_by(chosen, provider) and not any(_named_by(each, provider) for each in chosen.excluded)
+    return _named_by(chosen, provider) and not any(_named_by(exclusion, provider) for exclusion in chosen.excluded)
 
 
 def _named_by(chosen: Filter, provider: ProviderReview) -> bool:
-    """Whether a filter lets a provider through by itself, whatever its hashes are."""
+    """Return True if the provider matches regardless of its hashes."""
     name = f"{provider.address} {provider.entry.version}".lower()
-    return not chosen.by_hash and _has_what_is_of_all(chosen, provider) and all(word in name for word in chosen.words)
+    return not chosen.by_hash and _has_what_is_of_all(chosen, provider) and all(term in name for term in chosen.words)

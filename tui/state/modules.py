@@ -1,4 +1,4 @@
-"""What the screen of modules shows at one moment, as a frozen value, and the pure steps from one to the next."""
+"""The state of the modules screen and its pure transitions."""
 
 from __future__ import annotations
 
@@ -23,77 +23,72 @@ _KEYS = (("⟨ask modules⟩", "read them again"), ("⟨modules back⟩", "go ba
 
 
 class ModulesState(Struct, frozen=True, kw_only=True):
-    """The module calls of the configuration beside one lock file."""
+    """The module calls in one lock file's directory."""
 
     folder: Path = Path()
     base: str = ""
     found: FoundModules | None = None
     placeholder: Placeholder | None = None
-    """What is shown in the place of the calls, if anything."""
+    """Shown instead of the calls, if set."""
     asking: tuple[int, int] | None = None
-    """How many sources have answered, and of how many; None while nobody is asked."""
+    """The numbers of completed and total queries, or None if none are running."""
     fetching: bool = False
-    """Whether packages are being fetched to be compared."""
+    """Whether packages are being downloaded for a diff."""
     selected: int = 0
-    """The place of an entry: problems come first, then the calls."""
+    """An index into `entries`."""
 
     @property
     def listing(self) -> ModuleListing | None:
-        """The calls, where they were read."""
+        """The calls, or None until they are loaded."""
         return None if self.found is None else self.found.listing
 
     @property
     def entries(self) -> tuple[ReadingProblem | ListedCall, ...]:
-        """Everything that is listed."""
+        """Read errors, followed by the calls."""
         listing = self.listing
         return () if listing is None else (*listing.problems, *listing.calls)
 
     @property
     def entry(self) -> ReadingProblem | ListedCall | None:
-        """What is selected."""
+        """The selected entry."""
         entries = self.entries
         return entries[self.selected] if self.selected < len(entries) else None
 
     @property
     def call(self) -> ListedCall | None:
-        """The selected call; None where a problem is selected, or nothing."""
+        """The selected entry, if it is a call."""
         return self.entry if isinstance(self.entry, ListedCall) else None
 
 
 class Doable(Struct, frozen=True, kw_only=True):
-    """For which calls an action on all of them would do something. Worked out once for each listing."""
+    """The calls that bulk actions apply to, computed once per listing."""
 
     acceptable: tuple[ListedCall, ...] = ()
     pinnable: tuple[ListedCall, ...] = ()
     objected: tuple[int, ...] = ()
-    """The places of the entries that something speaks against."""
 
 
 def doable(now: ModulesState) -> Doable:
-    """For which of the calls an action on all of them would do something; for none while they are not read."""
     calls = [entry for entry in now.entries if isinstance(entry, ListedCall)]
     return Doable(
         acceptable=tuple(call for call in calls if accepted_in_bulk(call)),
         pinnable=tuple(call for call in calls if not why_not_pinned(call)),
         objected=tuple(
-            place for place, each in enumerate(now.entries) if isinstance(each, ReadingProblem) or findings_of(each)
+            index for index, entry in enumerate(now.entries) if isinstance(entry, ReadingProblem) or findings_of(entry)
         ),
     )
 
 
 def begun(folder: Path, base: str) -> ModulesState:
-    """The first moment: the calls beside a lock file are being read. `base` is a revision, or empty."""
-    told = Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading the module calls in {folder}")
-    return ModulesState(folder=folder, base=base, placeholder=told)
+    """Return the initial state. `base` is a revision or an empty string."""
+    placeholder = Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading the module calls in {folder}")
+    return ModulesState(folder=folder, base=base, placeholder=placeholder)
 
 
 def read(now: ModulesState, found: FoundModules) -> ModulesState:
-    """The moment after the calls were read.
-
-    What the sources of unchanged calls mean stays known, and the selection stays on its call.
-    """
-    before = {_same(call): call.resolution for call in (now.listing.calls if now.listing else ())}
-    calls = tuple(replace(call, resolution=before.get(_same(call))) for call in found.listing.calls)
+    """Store newly loaded calls, keeping the selection and the resolutions of unchanged calls."""
+    resolutions = {_same(call): call.resolution for call in (now.listing.calls if now.listing else ())}
+    calls = tuple(replace(call, resolution=resolutions.get(_same(call))) for call in found.listing.calls)
     found = replace(found, listing=replace(found.listing, calls=calls))
     return replace(_selecting_again(now, found), placeholder=_empty(found.listing), asking=None)
 
@@ -123,43 +118,40 @@ def _empty(listing: ModuleListing) -> Placeholder | None:
 
 
 def unreadable(now: ModulesState, error: LockwardenError) -> ModulesState:
-    """The moment after the calls, or the module lock that they are held against, could not be read."""
+    """Show a failure to read the calls or the module lock file."""
     rows: tuple[tuple[str, str], ...] = ((error.message, error.hint),)
     if isinstance(error, OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
-    told = Placeholder(kind=PlaceholderKind.FAILED, title="The modules cannot be judged", rows=rows, keys=_KEYS)
-    return replace(now, found=None, placeholder=told, asking=None)
+    placeholder = Placeholder(kind=PlaceholderKind.FAILED, title="The modules cannot be judged", rows=rows, keys=_KEYS)
+    return replace(now, found=None, placeholder=placeholder, asking=None)
 
 
 def resolved(now: ModulesState, listing: ModuleListing) -> ModulesState:
-    """The moment after every source was asked. Nothing changes where no calls were read meanwhile."""
+    """Store query results, unless the calls are no longer loaded."""
     if now.found is None:
         return now
     return replace(now, found=replace(now.found, listing=listing), asking=None)
 
 
 def next_finding(now: ModulesState, objected: Sequence[int], step: int) -> ModulesState:
-    """Select the next or the previous entry that something speaks against, round the ends."""
-    ahead = [each for each in objected if (each - now.selected) * step > 0]
-    places = ahead or list(objected)
-    return replace(now, selected=places[0] if step > 0 else places[-1]) if places else now
+    """Select the next or previous entry with a finding, wrapping around."""
+    upcoming = [index for index in objected if (index - now.selected) * step > 0]
+    candidates = upcoming or list(objected)
+    return replace(now, selected=candidates[0] if step > 0 else candidates[-1]) if candidates else now
 
 
 def asking(now: ModulesState, answered: int, of: int) -> ModulesState:
-    """The moment after `answered` of the sources have answered, whose number is `of`."""
     return replace(now, asking=(answered, of))
 
 
 def not_asking(now: ModulesState) -> ModulesState:
-    """The moment after the asking ended early. What is known already stays."""
+    """Mark the queries as stopped, keeping results so far."""
     return replace(now, asking=None)
 
 
 def with_selected(now: ModulesState, place: int) -> ModulesState:
-    """The moment after a person moved to the entry at a place, counted from 0."""
     return replace(now, selected=place)
 
 
 def fetching(now: ModulesState, *, fetching: bool) -> ModulesState:
-    """The moment after fetching packages, to compare them, has begun or ended."""
     return replace(now, fetching=fetching)

@@ -1,4 +1,4 @@
-"""What stands in the place of a review: while it loads, when there is nothing to review, and when something failed."""
+"""The loading, empty and error states shown instead of a review."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _LEAVE: Final = ("⟨leave⟩", "leave")
 
 
 class PlaceholderKind(Enum):
-    """Why there is no review to see."""
+    """The reason that no review is shown."""
 
     LOADING = auto()
     EMPTY = auto()
@@ -24,30 +24,29 @@ class PlaceholderKind(Enum):
 
 
 class Placeholder(Struct, frozen=True, kw_only=True):
-    """What happened, the details one by one, and what can be done."""
+    """A title with details and suggested keys."""
 
     kind: PlaceholderKind
     title: str
     rows: tuple[tuple[str, str], ...] = ()
-    """Sentences, each with its hint or the empty string."""
+    """(message, hint) pairs. The hint may be empty."""
     keys: tuple[tuple[str, str], ...] = ()
-    """Keys that help, as ⟨ask again⟩, and what they do."""
+    """(key placeholder, description) pairs."""
     in_conflict: bool = False
-    """Whether several sides stand in the lock file, which can be resolved."""
+    """Whether the lock file has a merge conflict."""
 
     @property
     def harmless(self) -> bool:
-        """Whether it stands for no failure, so that the review behind it counts."""
+        """Whether the underlying review is valid despite the placeholder."""
         return self.kind is PlaceholderKind.EMPTY
 
 
 def loading(path: str) -> Placeholder:
-    """The lock file is being read."""
     return Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading {path}")
 
 
 def unreadable(error: LockwardenError) -> Placeholder:
-    """The lock file, or what it is held against, cannot be read; every problem is named, with line and what to do."""
+    """Describe each problem that prevents loading the lock file or its review context."""
     if isinstance(error, LockFileInvalidError) and any(
         diagnostic.summary in IN_CONFLICT for diagnostic in error.diagnostics
     ):
@@ -61,12 +60,12 @@ def unreadable(error: LockwardenError) -> Placeholder:
     if isinstance(error, LockFileInvalidError | OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
         return _failed(f"{error.path} cannot be used", *rows)
-    what = "compared" if isinstance(error, GitError) else "read"
-    return _failed(f"The lock file cannot be {what}", (error.message, error.hint))
+    verb = "compared" if isinstance(error, GitError) else "read"
+    return _failed(f"The lock file cannot be {verb}", (error.message, error.hint))
 
 
 def empty(lock_file: LockFile) -> Placeholder:
-    """The lock file holds no provider, so that there is nothing to review."""
+    """Describe a lock file without providers."""
     command = lock_file.client.command
     return Placeholder(
         kind=PlaceholderKind.EMPTY,
@@ -77,9 +76,9 @@ def empty(lock_file: LockFile) -> Placeholder:
 
 
 def internal_fault(error: BaseException) -> Placeholder:
-    """Something failed that should not have: a fault of this program, not of its input."""
-    what = f"{type(error).__name__}: {error}"
-    return _failed("Lockwarden made a mistake", (what, "nothing was written; please report this"))
+    """Describe a bug in Lockwarden, as opposed to invalid input."""
+    message = f"{type(error).__name__}: {error}"
+    return _failed("Lockwarden made a mistake", (message, "nothing was written; please report this"))
 
 
 def _failed(title: str, *rows: tuple[str, str]) -> Placeholder:

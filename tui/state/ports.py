@@ -1,4 +1,4 @@
-"""What the app needs of the world around it, as one value: ports to files, audits and git, and what was chosen."""
+"""The app's configuration and its interfaces to files, audits and Git."""
 
 from __future__ import annotations
 
@@ -42,23 +42,22 @@ if TYPE_CHECKING:
     from lockwarden.core.review.rereleases.model import Rerelease
 
 REACTION: Final = 0.3
-"""Seconds that a person takes from seeing something to pressing a key because of it."""
+"""The typical delay between seeing a change and pressing a key in response."""
 
 
 class AuditGroup(Struct, frozen=True, kw_only=True):
-    """Lock files that are judged by the rules of one client, so that each of their releases is audited once."""
+    """Lock files with the same client settings, whose releases are audited once for the whole group."""
 
     settings: ClientSettings
     files: tuple[tuple[LockFile, Standards], ...]
-    """Each with what it is held against."""
 
 
 GroupReport = Callable[[ClientSettings, AuditEvent], None]
-"""Hears what an audit tells, and of which group it tells."""
+"""Receives each audit event with its group's settings."""
 
 
 class RunAudit(Protocol):
-    """Audits lock files. It returns when every release is audited, and cleans up when it is cancelled."""
+    """Audits lock files, returning when all releases are done. Cleans up if cancelled."""
 
     async def __call__(
         self,
@@ -67,26 +66,26 @@ class RunAudit(Protocol):
         platforms: PlatformChoice,
         report: GroupReport,
     ) -> None:
-        """Run one audit; everything that happens is reported."""
+        """Run one audit and send its events to `report`."""
         ...
 
 
 class ListRepositories(Protocol):
-    """Asks the registry of an OCI mirror what it holds."""
+    """Lists the repositories of an OCI mirror."""
 
     async def __call__(self, source: SourceSpec) -> tuple[OciRepository, ...]:
-        """The repositories that the mirror's template could lead to.
+        """Return the repositories that match the mirror's template.
 
-        Raises NotThereError when the registry offers no such list, SourceError when it could not be had.
+        Raises NotThereError if the registry has no catalog, and SourceError if the request fails.
         """
         ...
 
 
 class Save(Protocol):
-    """Writes a lock file, never half of it."""
+    """Writes a lock file atomically."""
 
     def __call__(self, path: Path, data: bytes, *, expected: bytes) -> None:
-        """Write `data`; raises LockFileChangedError when `expected` is no longer what is there."""
+        """Write `data`. Raises LockFileChangedError if the file no longer contains `expected`."""
         ...
 
 
@@ -94,31 +93,31 @@ class StandardsReader(Protocol):
     """Reads the policy, approvals and base revisions of a lock file."""
 
     def standards(self, lock_file: LockFile, *, base: str) -> Standards:
-        """Its policy, its approvals, and its state at the revision `base`, if one is named."""
+        """Load the policy, approvals and, if `base` is set, the lock file at that revision."""
         ...
 
     def as_judged(self, lock_file: LockFile, *, base: str) -> LockFile:
-        """The same as the client reads it by whose rules it is judged: with a base, the one that is named there."""
+        """Return the lock file as the applicable client parses it. If `base` is set, it determines the client."""
         ...
 
     def look_anew(self) -> None:
-        """From now on a base is what it stands for now."""
+        """Resolve base revisions again on their next use."""
         ...
 
     def policy_path(self, lock_file: LockFile) -> Path:
-        """Where its policy is, or would be."""
+        """Return the policy's path, which may not exist yet."""
         ...
 
     def approvals_path(self, lock_file: LockFile) -> Path:
-        """Where its approvals are, or would be."""
+        """Return the approvals file's path, which may not exist yet."""
         ...
 
     def identity(self, lock_file: LockFile) -> str:
-        """Who the operator is by git's settings; empty when they do not say."""
+        """Return the user's Git identity, or an empty string if it is not configured."""
         ...
 
     def revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
-        """Branches worth comparing with, and the revisions that changed the lock file, newest first."""
+        """Return suggested base branches and the commits that changed the lock file, newest first."""
         ...
 
 
@@ -126,29 +125,29 @@ class StandardsWriter(Protocol):
     """Writes policies, approvals and exported files."""
 
     def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
-        """Write the policy, unless the file on disk is no longer the one that was read."""
+        """Write the policy, unless it has changed on disk since it was read."""
         ...
 
     def save_approvals(self, lock_file: LockFile, data: bytes, *, before: Approvals) -> None:
-        """Write the approvals, unless the file on disk is no longer the one that was read."""
+        """Write the approvals, unless they have changed on disk since they were read."""
         ...
 
     def save_new(self, path: Path, data: bytes) -> None:
-        """Write a file that must not be there yet."""
+        """Create a file, failing if it already exists."""
         ...
 
 
 class StandardsStore(StandardsReader, StandardsWriter, Protocol):
-    """Finds and keeps what a lock file is held against. Everything blocks and raises LockwardenError."""
+    """Reads and writes a review context. All methods block and may raise LockwardenError."""
 
 
 class KeptPackages(Protocol):
-    """Looks among what earlier runs kept for packages that nobody gives out now."""
+    """Searches the cache for packages that sources no longer serve."""
 
     async def __call__(self, provider: ProviderReview) -> Sequence[Rerelease]:
-        """Those of which hashes are locked that something speaks against. Nobody is asked.
+        """Return cached packages that match the provider's blocking hashes, without using the network.
 
-        Raises LockwardenError for what was kept and cannot be used.
+        Raises LockwardenError if a cached package is unusable.
         """
         ...
 
@@ -157,26 +156,26 @@ class ModuleReader(Protocol):
     """Reads module calls and prepares edits without writing them."""
 
     report: Report
-    """Hears which servers are asked."""
+    """Receives request events."""
 
     def read(self, folder: Path, *, base: str) -> FoundModules:
-        """The calls of the root module in a folder, held against the module lock that counts with a base."""
+        """Read a root module's calls and compare them with the module lock file that applies for `base`."""
         ...
 
     async def resolved(self, listing: ModuleListing, told: OnAnswered) -> ModuleListing:
-        """The same calls with what they mean today, or why that is not known."""
+        """Return the calls with their current revisions, or the reasons they could not be resolved."""
         ...
 
     async def diffed(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
-        """The package that was accepted for a call beside today's, or why that cannot be told."""
+        """Compare a call's accepted package with its current one, or report why that failed."""
         ...
 
     def accept(self, listing: ModuleListing, calls: Sequence[ListedCall]) -> Acceptance:
-        """The module lock as it would be with these calls as they are today."""
+        """Return the module lock file with these calls accepted."""
         ...
 
     def pin(self, calls: Sequence[ListedCall]) -> Pinnings:
-        """The files of the configuration as they would be with these calls pinned."""
+        """Return the configuration files with these calls pinned."""
         ...
 
 
@@ -184,18 +183,18 @@ class ModuleWriter(Protocol):
     """Writes the module lock and pinned configuration files."""
 
     def save_acceptance(self, acceptance: Acceptance) -> None:
-        """Write it, unless the file on disk is no longer the one that was read."""
+        """Write the file, unless it has changed on disk since it was read."""
         ...
 
     def save_pins(self, pinned: PinnedFile) -> None:
-        """Write one file, unless it is no longer the one that was read."""
+        """Write the file, unless it has changed on disk since it was read."""
         ...
 
 
 class ModuleAccess(ModuleReader, ModuleWriter, Protocol):
-    """Reads the module calls beside a lock file, asks what they mean, and edits module lock and configuration.
+    """Reads, resolves and edits module calls.
 
-    Everything but `resolved` and `diffed` blocks, and raises LockwardenError.
+    All methods except `resolve` and `diff` block. Any may raise LockwardenError.
     """
 
 
@@ -203,17 +202,17 @@ class ConflictReader(Protocol):
     """Reads a conflicted lock file and prepares its resolution without writing it."""
 
     def find(self, path: Path) -> ConflictedLockFile | None:
-        """The sides that stand in a lock file; None where only one does."""
+        """Return the sides of a conflicted lock file, or None if it has no conflict."""
         ...
 
     async def audited(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
-        """The reviews of the sides, in their order."""
+        """Return a review of each side, in order."""
         ...
 
     def resolved(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: Choices) -> ResolvedFile:
-        """What becomes of the file."""
+        """Merge the sides according to `choices`."""
         ...
 
 
@@ -221,62 +220,62 @@ class ConflictWriter(Protocol):
     """Writes a resolved lock file."""
 
     def save(self, made: ResolvedFile) -> None:
-        """Write it, unless the file on disk is no longer the one that was read."""
+        """Write the file, unless it has changed on disk since it was read."""
         ...
 
 
 class ConflictFiles(ConflictReader, ConflictWriter, Protocol):
-    """Reads a lock file in conflict, audits its sides, and writes what they are resolved to.
+    """Reads, audits and resolves a conflicted lock file.
 
-    Everything but `audited` blocks, and raises LockwardenError.
+    All methods except `audit` block. Any may raise LockwardenError.
     """
 
 
 class OutsidePrograms(Protocol):
-    """The operator's own programs that the review is left for. Everything blocks and raises LockwardenError."""
+    """The user's editor and browser. All methods block and may raise LockwardenError."""
 
     def editor(self, path: Path, line: int) -> Sequence[str]:
-        """The command that opens a file at a line."""
+        """Return the command that opens a file at a line."""
         ...
 
     def run(self, command: Sequence[str]) -> int:
-        """Let a program have the terminal until it ends, and return its exit code."""
+        """Run a program in the terminal and return its exit code."""
         ...
 
     def browse(self, address: str) -> None:
-        """Open an address of the web."""
+        """Open a URL in the browser."""
         ...
 
 
 class HoldTo(Protocol):
-    """Begins the run anew as it would be with another base, in whose change's reach nothing configures it."""
+    """Rebuilds the setup for a base revision, excluding configuration that the change under review can modify."""
 
     def __call__(self, base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
-        """What such a run is given; `typed` are sources that stay. It blocks.
+        """Return the setup for `base`, keeping the `typed` sources. Blocks.
 
-        Raises LockwardenError for what lies in the change's reach and cannot be had from the base.
+        Raises LockwardenError if untrusted configuration cannot be read from the base revision.
         """
         ...
 
 
 class Appearance(Struct, frozen=True, kw_only=True):
-    """How the app looks on the terminal that it runs on."""
+    """Display and input settings."""
 
     theme: str = ""
-    """The theme that was chosen; empty for what fits the terminal."""
+    """The selected theme, or an empty string to match the terminal."""
     light: bool = False
-    """Whether the terminal's background is light, as far as anybody knows."""
+    """Whether the terminal is known to have a light background."""
     signs: Signs = Signs.UNICODE
     keymap: Mapping[str, str] = MappingProxyType({})
-    """Other keys than the usual ones, by the name of what they do."""
+    """Key overrides by binding ID."""
     columns: tuple[str, ...] = COLUMNS
-    """Those of the table of hashes that may be left out and are not."""
+    """The optional hash table columns to show."""
     typed_ahead: bytes = b""
-    """What was typed before the app could read it."""
+    """Input received before the app started."""
 
 
 class ReviewSetup(Struct, frozen=True, kw_only=True):
-    """What one run of the app is given."""
+    """The dependencies and options for one run of the app."""
 
     paths: tuple[Path, ...]
     load: Callable[[Path], LockFile]
@@ -289,50 +288,50 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     list_repositories: ListRepositories
     store: StandardsStore
     now: Callable[[], datetime]
-    """The time in UTC, for what is recorded."""
+    """Returns the current time in UTC, for timestamps."""
     second_reader: SecondReader
-    """Confirms what is about to be written."""
+    """Independently validates a lock file before it is written."""
     current_platform: Platform
     base: str = ""
-    """The revision that the lock files are compared with; none when it is empty."""
+    """The base revision, or an empty string for none."""
     title: str = ""
-    """What the screen calls the file, if there is only one; its path if empty."""
+    """The display name of a single lock file. Defaults to its path."""
     title_note: str = ""
     """Text appended to the title, such as the read-only marker."""
     configuration: UsedConfiguration | None = None
-    """The CLI configuration that sources and credentials are from; None where none was looked for."""
+    """The CLI configuration that supplied sources and credentials, or None if it was not consulted."""
     notes: tuple[str, ...] = ()
-    """What of it does not count, since the change under review can write it."""
+    """Notes about configuration that was ignored because the change under review can modify it."""
     held_to: HoldTo | None = None
-    """None where nothing of the working tree configures the run."""
+    """None if no configuration comes from the working tree."""
     programs: OutsidePrograms | None = None
-    """None where no other program can be had."""
+    """None if external programs are unavailable."""
     differs: Callable[[Path, bytes], bool] | None = None
-    """Whether a lock file on disk is no longer these bytes; it blocks. None where there is no disk to look at."""
+    """Checks whether a file on disk differs from the given bytes. Blocks. None if the files are not on disk."""
     kept: KeptPackages | None = None
-    """None where no earlier run can have kept a package."""
+    """None if there is no package cache."""
     modules: ModuleAccess | None = None
-    """None where there is no configuration to look at."""
+    """None if there is no configuration to read modules from."""
     conflicts: ConflictFiles | None = None
-    """None where no lock file can be in conflict."""
+    """None if merge conflicts cannot occur."""
     clock: Callable[[], float] = monotonic
-    """Seconds that never go back, for how long something takes."""
+    """A monotonic clock in seconds, for durations."""
     look: Appearance = Appearance()
     keep_theme: Callable[[str], str] | None = None
-    """Keeps a theme for the next time, and gives what to tell of it; None where nothing is kept."""
+    """Saves the theme and returns a status message. None if settings are not saved."""
     reaction: float = REACTION
-    """Seconds until what has changed counts as seen; 0 for as soon as it was drawn."""
+    """How long a change must be visible before it is treated as seen. Zero means as soon as it is drawn."""
 
     def with_base(self, base: str, asked: tuple[SourceSpec, ...]) -> tuple[ReviewSetup, tuple[SourceSpec, ...]]:
-        """What the run goes by with a base, and which sources it asks: the change must not choose the judge.
+        """Return the setup and sources for `base`, so that the change under review cannot configure its own audit.
 
-        Of the sources that were asked so far, those stay that somebody typed, or that the configuration still names. It
-        blocks, and raises LockwardenError.
+        Sources are kept if the user added them or the configuration still lists them. Blocks and may raise
+        LockwardenError.
         """
         if self.held_to is None:
             return self, asked
-        typed = [spec for spec in asked if spec not in self.sources]
-        now = self.held_to(base, typed)
+        user_sources = [spec for spec in asked if spec not in self.sources]
+        setup = self.held_to(base, user_sources)
         if asked == self.sources:
-            return now, now.sources
-        return now, tuple(spec for spec in asked if spec in typed or spec in now.sources) or now.sources
+            return setup, setup.sources
+        return setup, tuple(spec for spec in asked if spec in user_sources or spec in setup.sources) or setup.sources

@@ -1,4 +1,4 @@
-"""How far an audit is: the fold of its events into one frozen value. Pure."""
+"""Reduce audit events to an immutable progress value."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from lockwarden.core.values.versions import Version
 
 
 class Phase(StrEnum):
-    """Where the audit as a whole is."""
+    """The overall state of an audit."""
 
     IDLE = "idle"
     RUNNING = "running"
@@ -41,18 +41,18 @@ class Phase(StrEnum):
 
 
 class ProviderProgress(Struct, frozen=True, kw_only=True):
-    """What is being done for one provider."""
+    """The audit progress of one provider."""
 
     doing: str = "waiting"
     received: int = 0
     total: int | None = None
     packages: int = 0
-    """Packages that were hashed or could not be."""
+    """The number of packages processed, including failures."""
     done: bool = False
 
     @property
     def summary(self) -> str:
-        """What it is doing and how far it is, short."""
+        """The current activity with its percentage or byte count."""
         if self.total:
             return f"{self.doing} {min(100, self.received * 100 // self.total)}%"
         if self.received:
@@ -62,57 +62,54 @@ class ProviderProgress(Struct, frozen=True, kw_only=True):
 
 WAITING = ProviderProgress()
 _States = Mapping[Any, ProviderProgress]
-"""By provider; in a run over several lock files by whatever is audited once there."""
+"""Keyed by provider address, or by client settings and release for a whole run."""
 _NONE: _States = MappingProxyType({})
 ReleaseEvent = LookupStarted | PackageProgress | PackageChecked | ProviderAudited
 
 
 class Progress(Struct, frozen=True, kw_only=True):
-    """How far an audit is."""
+    """The progress of a whole audit."""
 
     phase: Phase = Phase.IDLE
     states: _States = msgspec.field(default_factory=lambda: _NONE)
     total: int = 0
     retries: int = 0
-    """Requests that failed in a way that may pass, and were or will be sent again."""
+    """The number of retries scheduled after temporary failures."""
 
     @property
     def running(self) -> bool:
-        """Whether results still arrive."""
         return self.phase is Phase.RUNNING
 
     @property
     def done(self) -> int:
-        """Providers whose audit has ended."""
+        """The number of providers whose audit has finished."""
         return sum(state.done for state in self.states.values())
 
     def of(self, address: ProviderAddress) -> ProviderProgress:
-        """What is being done for one provider."""
         return self.states.get(address, WAITING)
 
     @property
     def summary(self) -> str:
-        """The whole in a few words."""
+        """The provider and retry counts, for the header."""
         providers = f"{self.done}/{self.total} providers" if self.total else "no providers"
         return f"{providers} · {counted(self.retries, 'retry', 'retries')}" if self.retries else providers
 
 
 def release_of(event: ReleaseEvent) -> tuple[ProviderAddress, Version]:
-    """The provider and version that the event is about."""
-    about = event.audit if isinstance(event, ProviderAudited) else event
-    return about.address, about.version
+    subject = event.audit if isinstance(event, ProviderAudited) else event
+    return subject.address, subject.version
 
 
 def stepped(before: ProviderProgress, event: ReleaseEvent) -> ProviderProgress:
-    """What is being done for one provider, after one event about it."""
+    """Apply one event to a provider's progress."""
     match event:
         case LookupStarted():
             return replace(before, doing=f"asking {event.source}")
         case PackageProgress():
             return replace(before, doing=f"{event.platform}", received=event.received, total=event.total)
         case PackageChecked():
-            doing = f"{counted(before.packages + 1, 'package')} looked at"
-            return ProviderProgress(doing=doing, packages=before.packages + 1)
+            activity = f"{counted(before.packages + 1, 'package')} looked at"
+            return ProviderProgress(doing=activity, packages=before.packages + 1)
         case ProviderAudited():
             return ProviderProgress(doing="", packages=before.packages, done=True)
         case _:
@@ -120,9 +117,9 @@ def stepped(before: ProviderProgress, event: ReleaseEvent) -> ProviderProgress:
 
 
 def fold_events(progress: Progress, events: Iterable[AuditEvent], key: Callable[[ReleaseEvent], Hashable]) -> Progress:
-    """The progress after these events, in their order; `key` says under what a release is counted.
+    """Apply events in order, tracking each release under `key(event)`.
 
-    When an audit begins and ends, the app itself says: one run may be audits of several clients' files.
+    The app sets the phase itself, because one run may include an audit for each client.
     """
     states = dict(progress.states)
     retries = progress.retries
@@ -135,7 +132,7 @@ def fold_events(progress: Progress, events: Iterable[AuditEvent], key: Callable[
             case AuditPlanned() | EarlierAudited() | AuditFinished():
                 pass
             case RequestSent() | BytesArrived() | RequestEnded():
-                pass  # told by the pulse
+                pass  # Shown by the activity line.
             case _:
                 assert_never(event)
     return replace(progress, states=MappingProxyType(states), retries=retries)

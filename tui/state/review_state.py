@@ -1,7 +1,7 @@
-"""What is selected, filtered, marked and focused in the review: a frozen value and pure functions over it.
+"""The review's selection, filter, marks and focus, with pure transitions.
 
-Everything is named by provider address and by `HashKey`, never by a place in a list. So a decision is about the hash
-that it was aimed at, however the lists were arranged in between.
+Rows are identified by provider address and `HashKey`, never by index, so a decision applies to the intended hash even
+if the lists are reordered.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from lockwarden.tui.state.filters import NO_FILTER, Filter, matches_provider, ma
 
 
 class Pane(StrEnum):
-    """The parts of the review that a person moves between."""
+    """The focusable panes of the review screen."""
 
     PROVIDERS = "providers"
     HASHES = "hashes"
@@ -30,28 +30,28 @@ class Pane(StrEnum):
 
 
 class ReviewState(Struct, frozen=True, kw_only=True):
-    """Where a person is in the review."""
+    """The view state of a review."""
 
     order: tuple[ProviderAddress, ...] = ()
-    """How the providers are arranged; it changes only when an audit starts or has ended."""
+    """The provider order, which changes only when an audit starts or ends."""
     provider: ProviderAddress | None = None
     hash: HashKey | None = None
     anchor: HashKey | None = None
-    """Where a marked range begins."""
+    """The start of the marked range."""
     marks: frozenset[HashKey] = frozenset()
-    """What is marked: the hashes that the cursor has passed over since. Nothing that arrives later is among them."""
+    """The hashes that the cursor has passed since the anchor. Rows that arrive later are not included."""
     pane: Pane = Pane.HASHES
     subject: Pane = Pane.HASHES
-    """Whether the why-pane speaks of the selected provider or of the selected hash."""
+    """Whether the reason pane describes the selected provider or the selected hash."""
     filter: Filter = NO_FILTER
     everything: bool = False
-    """With a base: providers that the change does not touch are listed, too."""
+    """Whether to list providers that are unchanged since the base revision."""
     touched: bool = False
-    """A person has moved or chosen something, so that nothing else may move the selection."""
+    """Whether the user has interacted, after which the selection no longer moves automatically."""
 
 
 def arranged(state: ReviewState, review: Review) -> ReviewState:
-    """The providers by weight of what was found, then by name; what a person has selected stays selected."""
+    """Sort providers by severity, then name, keeping the user's selection."""
     by_weight = sorted(review.providers, key=lambda provider: (provider.weight, provider.address.sort_key))
     order = tuple(provider.address for provider in by_weight)
     if state.touched:
@@ -60,53 +60,51 @@ def arranged(state: ReviewState, review: Review) -> ReviewState:
 
 
 def settled(state: ReviewState, review: Review) -> ReviewState:
-    """The state with a selection that exists and can be seen, the first one when the old one is gone."""
+    """Select the first visible row if the current selection is gone or hidden."""
     listed = visible_providers(state, review)
     if not listed:
         return replace(state, provider=None, hash=None, anchor=None, marks=frozenset())
-    provider = next((each for each in listed if each.address == state.provider), listed[0])
+    provider = next((candidate for candidate in listed if candidate.address == state.provider), listed[0])
     keys = keys_of(provider, visible_rows(state, provider))
-    kept = state.touched and state.hash in keys
-    # Where the cursor was put elsewhere, a key would go by another hash than the one that the range was marked with.
-    marks = state.marks.intersection(keys) if kept and state.anchor in keys else frozenset()
+    keep_hash = state.touched and state.hash in keys
+    # Clear the marks if the cursor had to move, or the next decision would be based on a different hash.
+    marks = state.marks.intersection(keys) if keep_hash and state.anchor in keys else frozenset()
     return replace(
         state,
         provider=provider.address,
-        hash=state.hash if kept else next(iter(keys), None),
+        hash=state.hash if keep_hash else next(iter(keys), None),
         anchor=state.anchor if marks else None,
         marks=marks,
     )
 
 
 def visible_providers(state: ReviewState, review: Review) -> tuple[ProviderReview, ...]:
-    """The providers that the filter lets through, as they are arranged.
+    """Return the providers that pass the filter, in display order.
 
-    With a base, only those that the change touches and those with findings or open questions, unless everything is to
-    be shown.
+    With a base revision, unchanged providers that need no attention are hidden by default.
     """
     by_address = {provider.address: provider for provider in review.providers}
-    arranged_ones = [by_address[address] for address in state.order if address in by_address]
+    ordered = [by_address[address] for address in state.order if address in by_address]
     if only_changes(state, review):
-        touched = [provider for provider in arranged_ones if _matters(provider)]
-        arranged_ones = touched or arranged_ones
+        relevant = [provider for provider in ordered if _matters(provider)]
+        ordered = relevant or ordered
     if not state.filter.active:
-        return tuple(arranged_ones)
-    return tuple(provider for provider in arranged_ones if matches_provider(state.filter, provider))
+        return tuple(ordered)
+    return tuple(provider for provider in ordered if matches_provider(state.filter, provider))
 
 
 def only_changes(state: ReviewState, review: Review) -> bool:
-    """Whether providers are left out that the change does not touch."""
     return review.standards.compares and not state.everything
 
 
 def _matters(provider: ProviderReview) -> bool:
-    """Whether the change touches it, or something else about it has to be known or was accepted by a record."""
-    open_question = provider.incomplete and not provider.waiting
-    return bool(provider.changes) or provider.objected or bool(provider.approved) or open_question
+    """Return True if the provider changed, or has findings, approvals or incomplete results."""
+    is_incomplete = provider.incomplete and not provider.waiting
+    return bool(provider.changes) or provider.objected or bool(provider.approved) or is_incomplete
 
 
 def left_out(state: ReviewState, review: Review) -> int:
-    """How many providers are not listed because the change does not touch them."""
+    """Return how many providers are hidden because they are unchanged."""
     if not only_changes(state, review):
         return 0
     untouched = sum(not _matters(provider) for provider in review.providers)
@@ -114,31 +112,28 @@ def left_out(state: ReviewState, review: Review) -> int:
 
 
 def visible_rows(state: ReviewState, provider: ProviderReview) -> tuple[HashRow, ...]:
-    """The rows of a provider that the filter lets through, in their order."""
     if not state.filter.active:
         return provider.rows
     return tuple(row for row in provider.rows if matches_row(state.filter, provider, row))
 
 
 def listed_keys(state: ReviewState, review: Review) -> frozenset[HashKey]:
-    """Every hash that can be reached without another filter; nothing else is ever decided in bulk."""
+    """Return all hashes that pass the filter. Bulk decisions never apply to other hashes."""
     listed = visible_providers(state, review)
     return frozenset(key for provider in listed for key in keys_of(provider, visible_rows(state, provider)))
 
 
 def selected_provider(state: ReviewState, review: Review) -> ProviderReview | None:
-    """The provider that is selected, or None when none is listed."""
     return next((provider for provider in review.providers if provider.address == state.provider), None)
 
 
 def selected_row(state: ReviewState, review: Review) -> HashRow | None:
-    """The row that is selected, or None."""
     provider = selected_provider(state, review)
     return None if provider is None or state.hash is None else row_of(provider, state.hash)
 
 
 def selected_line(state: ReviewState, review: Review) -> int:
-    """The line of the lock file where the selected hash or provider stands; its first when nothing is selected."""
+    """Return the lock file line of the selected hash or provider, or 1 if nothing is selected."""
     provider, row = selected_provider(state, review), selected_row(state, review)
     if row is not None and row.line and state.subject is not Pane.PROVIDERS:
         return row.line
@@ -146,7 +141,7 @@ def selected_line(state: ReviewState, review: Review) -> int:
 
 
 def with_provider(state: ReviewState, review: Review, address: ProviderAddress) -> ReviewState:
-    """Select a provider and its first hash; nothing changes when it is selected already."""
+    """Select a provider and its first hash, unless the provider is already selected."""
     if address == state.provider:
         return replace(state, touched=True)
     fresh = replace(state, provider=address, hash=None, anchor=None, marks=frozenset(), touched=True)
@@ -154,7 +149,7 @@ def with_provider(state: ReviewState, review: Review, address: ProviderAddress) 
 
 
 def gone_to(state: ReviewState, review: Review, address: ProviderAddress) -> ReviewState:
-    """Select a provider, with its hashes in focus; what hides it is given up."""
+    """Select a provider and focus its hashes, clearing any filter that hides it."""
     if address not in {provider.address for provider in visible_providers(state, review)}:
         state = replace(state, filter=NO_FILTER)
     if address not in {provider.address for provider in visible_providers(state, review)}:
@@ -163,10 +158,9 @@ def gone_to(state: ReviewState, review: Review, address: ProviderAddress) -> Rev
 
 
 def with_hash(state: ReviewState, review: Review, key: HashKey) -> ReviewState:
-    """Select a hash of the selected provider; the range that is marked ends there.
+    """Select a hash and move the end of the marked range to it.
 
-    Only what the cursor passes over is marked or no longer marked by that. So rows that came between those that were
-    marked before, or were sorted anew, stay as they are.
+    Only rows that the cursor passes are marked or unmarked. Rows inserted or reordered in the meantime are unaffected.
     """
     moved = replace(state, hash=key, touched=True)
     provider = selected_provider(state, review)
@@ -178,7 +172,7 @@ def with_hash(state: ReviewState, review: Review, key: HashKey) -> ReviewState:
 
 
 def _between(keys: Sequence[HashKey], begin: HashKey | None, end: HashKey) -> Sequence[HashKey]:
-    """The keys from one to another, both included, either way; the end alone where there is no such begin."""
+    """Return the inclusive range between two keys in either order, or just `end` if `start` is missing."""
     if end not in keys:
         return ()
     if begin not in keys:
@@ -188,33 +182,30 @@ def _between(keys: Sequence[HashKey], begin: HashKey | None, end: HashKey) -> Se
 
 
 def with_pane(state: ReviewState, pane: Pane) -> ReviewState:
-    """Move to a pane. The why-pane goes on speaking of what was looked at before."""
+    """Move to a pane. Entering the reason pane keeps its subject."""
     return replace(state, pane=pane, subject=state.subject if pane is Pane.WHY else pane, touched=True)
 
 
 def with_filter(state: ReviewState, review: Review, chosen: Filter) -> ReviewState:
-    """Show only what the filter lets through."""
     return settled(replace(state, filter=chosen, touched=True), review)
 
 
 def with_changes_only(state: ReviewState, review: Review) -> ReviewState:
-    """List only what the change touches, or everything, the other way round than now."""
     return settled(replace(state, everything=not state.everything, touched=True), review)
 
 
 def with_mark(state: ReviewState) -> ReviewState:
-    """Begin a range at the selected hash, or give up the one that was begun."""
-    begun = state.hash if state.anchor is None else None
-    return replace(state, anchor=begun, marks=frozenset() if begun is None else frozenset({begun}), touched=True)
+    """Start a marked range at the selected hash, or clear the current range."""
+    anchor = state.hash if state.anchor is None else None
+    return replace(state, anchor=anchor, marks=frozenset() if anchor is None else frozenset({anchor}), touched=True)
 
 
 def without_marks(state: ReviewState) -> ReviewState:
-    """The same without a range."""
     return replace(state, anchor=None, marks=frozenset())
 
 
 def marked(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
-    """The marked hashes that can be seen, in the order of their rows; empty while no range was begun."""
+    """Return the visible marked hashes in row order."""
     provider = selected_provider(state, review)
     if provider is None or not state.marks or state.hash is None:
         return ()
@@ -222,7 +213,7 @@ def marked(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
 
 
 def aimed_at(state: ReviewState, review: Review) -> tuple[HashKey, ...]:
-    """What a key is about: the marked hashes, or the selected one."""
+    """Return the marked hashes, or the selected hash if none are marked."""
     return marked(state, review) or (() if state.hash is None else (state.hash,))
 
 
@@ -230,14 +221,14 @@ _Place = tuple[ProviderAddress, HashKey | None]
 
 
 def with_next_finding(state: ReviewState, review: Review, *, step: int) -> ReviewState:
-    """Select the next finding (`step` 1) or the previous one (-1) as things are arranged, going round at the end."""
-    places, is_finding = _places(state, review)
-    here: _Place | None = None if state.provider is None else (state.provider, _hash_in_view(state))
-    if not any(is_finding(place) for place in places):
+    """Select the next (`step` 1) or previous (-1) finding in display order, wrapping around."""
+    positions, is_finding = _places(state, review)
+    current: _Place | None = None if state.provider is None else (state.provider, _hash_in_view(state))
+    if not any(is_finding(position) for position in positions):
         return state
-    start = places.index(here) if here in places else (-1 if step > 0 else len(places))
-    order = [places[(start + step * ahead) % len(places)] for ahead in range(1, len(places) + 1)]
-    address, key = next(place for place in order if is_finding(place))
+    start = positions.index(current) if current in positions else (-1 if step > 0 else len(positions))
+    order = [positions[(start + step * offset) % len(positions)] for offset in range(1, len(positions) + 1)]
+    address, key = next(position for position in order if is_finding(position))
     pane = Pane.PROVIDERS if key is None else Pane.HASHES
     moved = replace(without_marks(state), provider=address, hash=key, pane=pane, subject=pane, touched=True)
     return settled(moved, review)
@@ -248,21 +239,21 @@ def _hash_in_view(state: ReviewState) -> HashKey | None:
 
 
 def _places(state: ReviewState, review: Review) -> tuple[list[_Place], Callable[[_Place], bool]]:
-    """Everything that can be selected in the order of the screen, and which of it is a finding."""
-    places: list[_Place] = []
-    source_answers: set[_Place] = set()
+    """Return all selectable positions in display order, and a predicate that identifies findings."""
+    positions: list[_Place] = []
+    findings: set[_Place] = set()
     for provider in visible_providers(state, review):
-        places.append((provider.address, None))
+        positions.append((provider.address, None))
         rows = visible_rows(state, provider)
-        places.extend((provider.address, key) for key in keys_of(provider, rows))
-        found = {HashKey.of(provider.address, row.hash) for row in rows if row.objects}
-        source_answers |= {(provider.address, key) for key in found}
-        if provider.objected and not found:
-            source_answers.add((provider.address, None))
-    return places, source_answers.__contains__
+        positions.extend((provider.address, key) for key in keys_of(provider, rows))
+        blocking_keys = {HashKey.of(provider.address, row.hash) for row in rows if row.objects}
+        findings |= {(provider.address, key) for key in blocking_keys}
+        if provider.objected and not blocking_keys:
+            findings.add((provider.address, None))
+    return positions, findings.__contains__
 
 
 def has_finding(state: ReviewState, review: Review) -> bool:
-    """Whether something that can be seen is a finding."""
-    objected = any(provider.objected for provider in review.providers)
-    return objected and any(provider.objected for provider in visible_providers(state, review))
+    """Return True if any visible provider has a finding."""
+    has_any = any(provider.objected for provider in review.providers)
+    return has_any and any(provider.objected for provider in visible_providers(state, review))

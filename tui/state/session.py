@@ -1,4 +1,4 @@
-"""What the app knows at one moment, as a frozen value, and the pure steps from one moment to the next."""
+"""The state of one lock file and its pure transitions."""
 
 from __future__ import annotations
 
@@ -32,68 +32,66 @@ from lockwarden.tui.state.progress import Phase, Progress
 
 
 class Session(Struct, frozen=True, kw_only=True):
-    """Everything that the screens show of one lock file."""
+    """A lock file's review, audit options and progress."""
 
     sources: tuple[SourceSpec, ...]
     platforms: PlatformChoice
     base: str = ""
-    """The revision that the lock file is compared with; none when it is empty."""
+    """The base revision, or an empty string for none."""
     review: Review | None = None
     progress: Progress = msgspec.field(default_factory=Progress)
     placeholder: Placeholder | None = None
-    """What is shown instead of the review, if anything."""
+    """Shown instead of the review, if set."""
     failure: LockwardenError | None = None
-    """Why the last audit failed as a whole."""
+    """The error that aborted the last audit."""
     stale: bool = False
-    """Whether the lock file on disk was seen to be another one than was read."""
+    """Whether the lock file has changed on disk since it was read."""
     last_write: LastWrite | None = None
-    """None where nothing was written, or the last write was taken back."""
+    """None if nothing was written or the last write was reverted."""
 
     @property
     def changed(self) -> bool:
-        """Whether the lock file is another one than its base has."""
+        """Whether the lock file differs from the base revision."""
         return self.review is not None and self.review.changed
 
     @property
     def may_be_changed(self) -> bool:
-        """Whether the lock file is another one than its base has, or cannot be read, so that nobody can tell."""
+        """Whether the lock file differs from the base revision, or is unreadable and so may differ."""
         failed = self.placeholder is not None and self.placeholder.kind is PlaceholderKind.FAILED
         return self.changed or (bool(self.base) and failed)
 
     @property
     def unwritten(self) -> bool:
-        """Whether decisions would be lost by leaving now."""
+        """Whether there are unsaved decisions."""
         return decisions_of(self) > 0
 
     @property
     def retractable(self) -> LastWrite | None:
-        """The last write, while the lock file that was read last is still what was written."""
+        """The last write, if the loaded lock file still matches it."""
         last, review = self.last_write, self.review
         return last if last is not None and review is not None and last.is_in(review.lock_file) else None
 
     @property
     def undoes(self) -> Undo:
-        """What one undo would take back."""
         return Undo.NOTHING if self.review is None else what_undo_takes_back(self.review, self.last_write)
 
     @property
     def failed(self) -> bool:
-        """Whether something else than a review is shown, because there is none that can be relied on."""
+        """Whether a placeholder is shown because there is no reliable review."""
         return self.placeholder is not None and not self.placeholder.harmless
 
     @property
     def exit_code(self) -> ExitCode:
-        """What a script is told. A review behind a failure is of an earlier file, so it counts for nothing."""
+        """The exit code for this file. After a failure, any remaining review is out of date and is ignored."""
         return code_for(unusable=True) if self.review is None or self.failed else self.review.exit_code
 
 
 def decisions_of(session: Session) -> int:
-    """How many decisions would be lost by leaving now."""
     return 0 if session.review is None else len(unwritten(session.review))
 
 
 def status_of(session: Session, *, running: bool) -> Answer:
-    """Where a file stands, while an audit is `running` or not."""
+    """Return a file's status. `running` is true while the audit is in progress."""
     review, placeholder = session.review, session.placeholder
     if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
         return Answer.UNREADABLE
@@ -105,29 +103,29 @@ def status_of(session: Session, *, running: bool) -> Answer:
 
 
 def with_placeholder(session: Session, placeholder: Placeholder) -> Session:
-    """Show something else than the review; the review itself and its decisions stay."""
+    """Show a placeholder, keeping the review and its decisions."""
     return replace(session, placeholder=placeholder)
 
 
 def with_choice(session: Session, sources: tuple[SourceSpec, ...] | None, platforms: PlatformChoice | None) -> Session:
-    """The session with other sources or platforms, where some are given."""
+    """Replace the sources and platforms, if given."""
     return replace(session, sources=sources or session.sources, platforms=platforms or session.platforms)
 
 
 def opened(
     session: Session, lock_file: LockFile, settings: ClientSettings, standards: Standards = NO_STANDARDS
 ) -> Session:
-    """The lock file was read: a review before any audit. Decisions that were made stay where they fit."""
-    wanted = policy_choice(session.platforms, [standards]).wanted
-    started = Review.start(lock_file, settings=settings, platforms=wanted, standards=standards)
+    """Create an unaudited review of a loaded file, keeping decisions that still apply."""
+    platforms = policy_choice(session.platforms, [standards]).wanted
+    review = Review.start(lock_file, settings=settings, platforms=platforms, standards=standards)
     placeholder = None if lock_file.providers else empty(lock_file)
-    return replace(session, review=started.with_decisions(_decisions(session)), placeholder=placeholder, stale=False)
+    return replace(session, review=review.with_decisions(_decisions(session)), placeholder=placeholder, stale=False)
 
 
 def restarted(session: Session) -> Session:
-    """The session as an audit starts anew: what an earlier one said counts no more.
+    """Discard earlier results for a new audit.
 
-    What is shown instead of a review, because something failed, stays until the lock file is read again (`opened`).
+    An error placeholder remains until `start_review` is called with a reloaded file.
     """
     review = session.review
     if review is None:
@@ -141,13 +139,13 @@ def restarted(session: Session) -> Session:
 def written(
     session: Session, lock_file: LockFile, settings: ClientSettings, standards: Standards = NO_STANDARDS
 ) -> Session:
-    """The session after the lock file was written and read again.
+    """Update the session after the lock file was written and reloaded.
 
-    The audits stay, since they are about what the sources said. Of the decisions, those to keep stay.
+    Audit results remain valid because they describe the sources. Only "keep" decisions are retained.
     """
     before = session.review
-    held = standards.with_audits_of(before.standards) if before is not None else standards
-    after = decided(opened(session, lock_file, settings, held), after_writing(_decisions(session)))
+    merged_context = standards.with_audits_of(before.standards) if before is not None else standards
+    after = decided(opened(session, lock_file, settings, merged_context), after_writing(_decisions(session)))
     for provider in before.providers if before is not None else ():
         entry = lock_file.entry(provider.address)
         if provider.audit is not None and entry is not None and entry.version == provider.audit.version:
@@ -158,30 +156,29 @@ def written(
 
 
 def taken_back(session: Session, last: LastWrite) -> Session:
-    """The lock file is again what it was before a write: the decisions that were written are unwritten again."""
+    """Restore the decisions of a reverted write as unsaved."""
     return replace(decided(session, after_going_back(last)), last_write=None)
 
 
 def held_against(session: Session, standards: Standards) -> Session:
-    """The lock file held against other standards; every audit that has ended is judged anew by them."""
+    """Re-evaluate the finished audits with a new review context."""
     review = session.review
     if review is None:
         return session
-    held = replace(session, review=review.with_standards(standards))
-    # `with_standards` judges by the platforms of all; an audit may name more.
+    updated = replace(session, review=review.with_standards(standards))
+    # The review was evaluated with the shared platforms, but an audit may list more.
     for provider in review.providers if session.platforms.every else ():
         if provider.audit is not None:
-            held = _with_audit(held, provider.audit)
-    return held
+            updated = _with_audit(updated, provider.audit)
+    return updated
 
 
 def ended(session: Session, phase: Phase, failure: LockwardenError | None = None) -> Session:
-    """The session after an audit ended early. What is known stays."""
+    """Record how the audit ended, keeping results so far."""
     return replace(session, progress=replace(session.progress, phase=phase), failure=failure)
 
 
 def decided(session: Session, decisions: Decisions) -> Session:
-    """The session with other decisions."""
     review = session.review
     return session if review is None else replace(session, review=review.with_decisions(decisions))
 
@@ -194,13 +191,10 @@ def _with_audit(session: Session, audit: Audit) -> Session:
     review = session.review
     if review is None:
         return session
-    judged = replace(review, platforms=platforms_for(session, review, audit)).with_audit(audit)
-    return replace(session, review=replace(judged, platforms=review.platforms))
+    evaluated = replace(review, platforms=platforms_for(session, review, audit)).with_audit(audit)
+    return replace(session, review=replace(evaluated, platforms=review.platforms))
 
 
 def platforms_for(session: Session, review: Review, audit: Audit) -> frozenset[Platform]:
-    """The platforms whose hashes are wanted of one release.
-
-    Where every platform is wanted, the audit of the release says which there are.
-    """
+    """Return the platforms to lock for a release. If all are requested, the audit supplies the list."""
     return wanted_platforms(replace(session.platforms, wanted=review.platforms), audit)

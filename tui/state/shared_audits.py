@@ -1,4 +1,4 @@
-"""The audit of a release on its way into every lock file that holds it. Pure."""
+"""Apply a release's audit to every lock file that locks it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from lockwarden.tui.state.session import Session, platforms_for
 
 
 def judged_by(sessions: Mapping[Path, Session], settings: ClientSettings) -> list[tuple[Path, Session, Review]]:
-    """The files that are judged by these rules."""
+    """Return the loaded files that use these client settings."""
     return [
         (path, session, session.review)
         for path, session in sessions.items()
@@ -26,16 +26,16 @@ def judged_by(sessions: Mapping[Path, Session], settings: ClientSettings) -> lis
 def with_audit(
     sessions: Mapping[Path, Session], settings: ClientSettings, event: ProviderAudited
 ) -> dict[Path, Session]:
-    """The files that hold the release, with its audit; entries that lock the same are judged once."""
+    """Return updated sessions for the files that lock the release. Identical entries are evaluated once."""
     audit = event.audit
-    judging = Judging(settings)
-    found = {}
+    evaluator = Judging(settings)
+    updated = {}
     for path, session, review in judged_by(sessions, settings):
         entry = review.lock_file.entry(audit.address)
         if entry is None or entry.version != audit.version:
             continue
         platforms = platforms_for(session, review, audit)
-        judged = judging.review(entry, audit, platforms=platforms, standards=review.standards)
-        providers = tuple(judged if provider.entry is entry else provider for provider in review.providers)
-        found[path] = replace(session, review=replace(review, providers=providers))
-    return found
+        evaluated = evaluator.review(entry, audit, platforms=platforms, standards=review.standards)
+        providers = tuple(evaluated if provider.entry is entry else provider for provider in review.providers)
+        updated[path] = replace(session, review=replace(review, providers=providers))
+    return updated

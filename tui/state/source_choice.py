@@ -1,4 +1,4 @@
-"""Choosing sources and platforms: a draft as a frozen value. Pure."""
+"""The immutable draft edited on the sources screen."""
 
 from __future__ import annotations
 
@@ -25,30 +25,30 @@ class PlatformMode(StrEnum):
 
 
 class SourceChoice(Struct, frozen=True, kw_only=True):
-    """What a person is putting together, before it is run."""
+    """Sources and platforms that have not been applied yet."""
 
     sources: tuple[SourceSpec, ...]
     mode: PlatformMode
     chosen: frozenset[Platform]
     current: Platform
     named: frozenset[Platform]
-    """The platforms that `auto` always looks at."""
+    """The platforms that `auto` mode always includes."""
 
     @classmethod
     def of(cls, sources: tuple[SourceSpec, ...], choice: PlatformChoice, current: Platform) -> Self:
-        """The draft that would run what runs now."""
+        """Create a draft from the sources and platforms in use."""
         if choice.every:
             mode = PlatformMode.ALL
         elif choice.explain:
             mode = PlatformMode.AUTO
         else:
             mode = PlatformMode.CURRENT if choice.wanted == {current} else PlatformMode.CHOSEN
-        named = choice.wanted if choice.explain else frozenset({current})
-        return cls(sources=sources, mode=mode, chosen=choice.wanted, current=current, named=named)
+        auto_platforms = choice.wanted if choice.explain else frozenset({current})
+        return cls(sources=sources, mode=mode, chosen=choice.wanted, current=current, named=auto_platforms)
 
     @property
     def choice(self) -> PlatformChoice:
-        """The platforms as the audit wants them."""
+        """The platform selection to pass to the audit."""
         match self.mode:
             case PlatformMode.AUTO:
                 return PlatformChoice(wanted=self.named, explain=True)
@@ -63,7 +63,7 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
 
     @property
     def problem(self) -> str:
-        """Why it cannot be run; empty when it can."""
+        """Why the draft is invalid, or an empty string."""
         if not self.sources:
             return "add at least one source"
         if self.mode is PlatformMode.CHOSEN and not self.chosen:
@@ -71,26 +71,23 @@ class SourceChoice(Struct, frozen=True, kw_only=True):
         return ""
 
     def with_source(self, spec: SourceSpec) -> SourceChoice:
-        """One source more, at the end; the same when it is there already."""
+        """Append a source unless it is already listed."""
         return self if spec in self.sources else replace(self, sources=(*self.sources, spec))
 
     def without_source(self, spec: SourceSpec) -> SourceChoice:
-        """One source less."""
         return replace(self, sources=tuple(source for source in self.sources if source != spec))
 
     def with_mode(self, mode: PlatformMode) -> SourceChoice:
-        """Platforms chosen another way."""
         return replace(self, mode=mode)
 
     def with_chosen(self, platforms: Iterable[Platform]) -> SourceChoice:
-        """Another set of chosen platforms."""
         return replace(self, chosen=frozenset(platforms))
 
 
 def known_platforms(review: Review | None, choice: SourceChoice) -> tuple[Platform, ...]:
-    """Platforms to choose from: the usual ones, those that a source named, those that are chosen."""
-    named = {Platform.parse(name) for name in POPULARITY} | choice.chosen | choice.named
+    """Return the common platforms, those listed by a source and those already selected."""
+    platforms = {Platform.parse(name) for name in POPULARITY} | choice.chosen | choice.named
     for provider in review.providers if review is not None else ():
-        for answer in provider.audit.source_answers if provider.audit is not None else ():
-            named |= answer.platforms or frozenset()
-    return tuple(sorted(named, key=by_popularity))
+        for result in provider.audit.source_answers if provider.audit is not None else ():
+            platforms |= result.platforms or frozenset()
+    return tuple(sorted(platforms, key=by_popularity))

@@ -1,1 +1,1 @@
-"""What the screens are made of."""
+"""Widgets shared by the screens."""

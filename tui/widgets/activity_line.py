@@ -1,4 +1,4 @@
-"""The line that shows that a running audit lives. It is there once an audit has run for a second, until it ends."""
+"""The activity line, shown once an audit has been running for a second."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from lockwarden.core.evidence.pulse import Pulse
 from lockwarden.tui.render.activity import pulse_line
 
 _LOOK: Final = 0.5
-"""Seconds from one look to the next; a server that keeps silent is seen to within a second."""
+"""Frequent enough to show a stalled server within a second."""
 
 
 class PulseLine(Static):
-    """Looks by itself, since what it tells most is that nothing happens."""
+    """Polls for progress, since a stalled audit produces no events."""
 
     DEFAULT_CSS = """
     PulseLine {
@@ -31,24 +31,22 @@ class PulseLine(Static):
     """
 
     def __init__(self, moment: Callable[[], Pulse | None]) -> None:
-        """`moment` gives how an audit is now; None while none runs."""
+        """`get_progress` returns the audit's progress, or None if no audit is running."""
         super().__init__(id="pulse", markup=False)
         self._moment = moment
 
     def on_mount(self) -> None:
-        """Begin to look."""
         self.set_interval(_LOOK, self._look_on_top)
 
     def _look_on_top(self) -> None:
-        """Look, unless another screen lies above: all of both would be painted anew each time."""
+        """Skip polling behind another screen, where each update would repaint both screens."""
         if self.app.screen is self.screen:
             self.look()
 
     def look(self) -> None:
-        """Show what is to be told now."""
-        pulse = self._moment()
-        told = Content("") if pulse is None else pulse_line(pulse, self.app.size.width - 2)
-        shown = self.content
-        if not (isinstance(shown, Content) and told.is_same(shown)):
-            self.update(told, layout=False)  # always one line
-        self.set_class(bool(told), "-shown")
+        snapshot = self._moment()
+        content = Content("") if snapshot is None else pulse_line(snapshot, self.app.size.width - 2)
+        current = self.content
+        if not (isinstance(current, Content) and content.is_same(current)):
+            self.update(content, layout=False)  # always one line
+        self.set_class(bool(content), "-shown")

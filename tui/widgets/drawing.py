@@ -1,4 +1,4 @@
-"""Draws lines that are laid out already: the strips that Textual would make of them, without working out each anew."""
+"""A fast path for converting pre-wrapped lines to Textual strips."""
 
 from __future__ import annotations
 
@@ -14,43 +14,43 @@ from textual.visual import Visual
 from textual.widget import Widget
 
 _Look = tuple[Style | str, ...]
-"""What lies over each other, the uppermost last."""
+"""Overlapping styles, topmost last."""
 
 
 class Drawing:
-    """Draws for one widget, and remembers what its styles are in the theme that is in use.
+    """Renders one widget's lines, caching resolved styles for the current theme.
 
-    What is selected with the mouse, wider than the room, or a link that is followed inside the app is left to Textual.
+    Falls back to Textual for mouse selections, overlong lines and in-app links.
     """
 
     def __init__(self, widget: Widget, get_style: Callable[[Style | str], Style]) -> None:
         self._widget, self._get_style = widget, get_style
         self._theme = ""
         self._worked_out: dict[Style, dict[tuple[_Look, int, int], RichStyle]] = {}
-        """Styles over a style that lies below, by where their text begins."""
+        """Resolved styles, keyed by base style, then by style stack and position."""
 
     def strips(self, content: Content, style: Style, width: int, height: int) -> list[Strip]:
-        """As many lines of a content as it has, up to `height`, each `width` cells wide."""
+        """Render up to `height` lines, each `width` cells wide."""
         if self._widget.text_selection is None:
             rows = [content] if "\n" not in content.plain else content.split("\n", allow_blank=True)
-            drawn = [self.strip(row, place, style, width) for place, row in enumerate(rows[:height])]
-            if None not in drawn:
+            rendered = [self.strip(row, index, style, width) for index, row in enumerate(rows[:height])]
+            if None not in rendered:
                 blank = (style + Style(reverse=False)).rich_style
-                return [strip.extend_cell_length(width, blank) for strip in drawn if strip is not None]
+                return [strip.extend_cell_length(width, blank) for strip in rendered if strip is not None]
         return Visual.to_strips(self._widget, content, width, height, style, pad=True)
 
     def strip(self, row: Content, place: int, style: Style, width: int) -> Strip | None:
-        """The line at a place of a content; None where it takes more than putting its parts beside each other."""
+        """Render the line at `y`, or return None if it needs Textual's full renderer."""
         if not fits(row, width):
             return None
-        looks = self._looks(style)
+        cache = self._looks(style)
         segments = []
-        for part, look, begin in _parts(row):
-            found = looks.get((look, begin, place))
-            if found is None:
-                over = style + (Style.combine((style, *map(self._get_style, look))) if look else style)
-                looks[look, begin, place] = found = over.rich_style_with_offset(begin, place)
-            segments.append(Segment(part, found))
+        for part, stack, x in _parts(row):
+            resolved = cache.get((stack, x, place))
+            if resolved is None:
+                combined = style + (Style.combine((style, *map(self._get_style, stack))) if stack else style)
+                cache[stack, x, place] = resolved = combined.rich_style_with_offset(x, place)
+            segments.append(Segment(part, resolved))
         return Strip(segments, row.cell_length)
 
     def _looks(self, style: Style) -> dict[tuple[_Look, int, int], RichStyle]:
@@ -61,7 +61,7 @@ class Drawing:
 
 
 def fits(row: Content, width: int) -> bool:
-    """Whether a line is one as it stands, and no more than text and how it looks."""
+    """Return True if the line fits and contains no tabs or click actions."""
     return (
         row.cell_length <= width and "\t" not in row.plain and not any(_is_followed(span.style) for span in row.spans)
     )
@@ -72,10 +72,10 @@ def _is_followed(look: Style | str) -> bool:
 
 
 def _parts(row: Content) -> list[tuple[str, _Look, int]]:
-    """The text in parts of one look each, with where they begin."""
+    """Split a line into (text, styles, offset) runs."""
     text, spans = row.plain, row.spans
-    cuts = sorted({0, len(text), *(span.start for span in spans), *(span.end for span in spans)})
+    boundaries = sorted({0, len(text), *(span.start for span in spans), *(span.end for span in spans)})
     return [
-        (text[begin:end], tuple(span.style for span in spans if span.start <= begin and end <= span.end), begin)
-        for begin, end in pairwise(cuts)
+        (text[start:end], tuple(span.style for span in spans if span.start <= start and end <= span.end), start)
+        for start, end in pairwise(boundaries)
     ]

@@ -1,6 +1,6 @@
-"""The line in which a filter is typed, with what it lets through at its end. It is there while it has a say.
+"""The filter input with its match count, visible while it is focused or active.
 
-What is wrong with a filter has a place of its own below, so that what there is instead can be read on any screen.
+Errors get a separate line so that suggestions remain readable on narrow screens.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ NOTHING: Final = Content("")
 
 
 class FilterLine(Vertical):
-    """Shows a filter, and hears what is typed; what that means is the screen's business, which gets it from `Input`."""
+    """Displays a filter. The screen interprets it by handling the `Input` messages."""
 
     DEFAULT_CSS = """
     FilterLine {
@@ -61,7 +61,6 @@ class FilterLine(Vertical):
         self._placeholder = placeholder
 
     def compose(self) -> ComposeResult:
-        """The parts from left to right, and what is wrong."""
         with Horizontal():
             yield Label("/ ")
             yield LineInput(id="filter", placeholder=self._placeholder, compact=True)
@@ -69,25 +68,24 @@ class FilterLine(Vertical):
         yield Static(id="filter-problem", markup=False)
 
     def on_mount(self) -> None:
-        """Keep the cursor still: nothing on the screen moves by itself."""
+        """Disable cursor blinking."""
         self._input.cursor_blink = False
 
     def open(self) -> None:
-        """Show the line and put the cursor into it, both at once: what is typed next goes there."""
+        """Show and focus the input immediately, so that it receives the next key."""
         self.display = True
         self.screen.set_focus(self._input)
 
     def clear(self) -> None:
-        """Empty the line; nobody hears of it as of something typed."""
+        """Clear the input without posting `Input.Changed`."""
         with self.prevent(Input.Changed):
             self._input.value = ""
 
     def stay(self, *, shown: bool) -> None:
-        """Stay on the screen without the cursor, or go."""
         self.display = shown
 
     def show(self, text: str, told: Content, problem: Content = NOTHING) -> None:
-        """Show a filter and what it does, or what is wrong with it; what is being typed stays as it is typed."""
+        """Show a filter with its summary and error, without overwriting text that is being typed."""
         typing = self._input.has_focus
         self.stay(shown=typing or bool(text))
         if not typing and self._input.value.strip() != text:
@@ -99,7 +97,7 @@ class FilterLine(Vertical):
 
 
 def _update(static: Static, content: Content) -> None:
-    """Show a content unless it is shown already: every update lays the whole screen out anew."""
-    before = static.content
-    if not (isinstance(before, Content) and content.is_same(before)):
+    """Skip redundant updates, since each one triggers a full layout."""
+    current = static.content
+    if not (isinstance(current, Content) and content.is_same(current)):
         static.update(content)

@@ -1,6 +1,6 @@
-"""The last line: the keys that can be pressed now, as many as fit, the most useful first. Each can be clicked.
+"""The footer, with as many clickable shortcuts as fit.
 
-A short message takes their place until the next key, which moves nothing else on the screen.
+Short messages temporarily replace the shortcuts, so the layout does not shift.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from textual.style import Style
 from textual.widget import Widget
 
 _ALWAYS: Final = 2
-"""The last keys, help and leaving, which every width shows."""
+"""The last two shortcuts, help and quit, are shown at any width."""
 _KEY: Final = "key"
 
 
 class _Hint(Struct, frozen=True):
-    """One key and its word."""
+    """One shortcut in the footer."""
 
     key: str
     shown: str
@@ -35,15 +35,15 @@ class _Hint(Struct, frozen=True):
         return len(self.shown) + len(self.word) + 1
 
     def render(self, *, capped: bool) -> Content:
-        """The key and its word; where colours are few, a key that works is drawn as a cap, the other way round."""
-        working, idle = ("bold reverse", "dim") if capped else ("bold $text-accent", "$text-muted")
-        look = working if self.enabled else idle
-        told = Content.assemble((self.shown, look), " ", (self.word, "" if self.enabled else idle))
-        return told.stylize(Style.from_meta({_KEY: self.key}))
+        """Render the key and label. `reverse` marks enabled keys with reverse video, for terminals with few colours."""
+        enabled_style, disabled_style = ("bold reverse", "dim") if capped else ("bold $text-accent", "$text-muted")
+        style = enabled_style if self.enabled else disabled_style
+        content = Content.assemble((self.shown, style), " ", (self.word, "" if self.enabled else disabled_style))
+        return content.stylize(Style.from_meta({_KEY: self.key}))
 
 
 class KeyLine(Widget, can_focus=False):
-    """A footer that leaves a key out rather than cut one."""
+    """A footer that omits shortcuts rather than truncating them."""
 
     ALLOW_SELECT = False
 
@@ -53,18 +53,16 @@ class KeyLine(Widget, can_focus=False):
         self._told = Content("")
 
     def tell(self, told: Content) -> None:
-        """Show a message in the place of the keys; with an empty one the keys again."""
+        """Show a message instead of the shortcuts. An empty message restores them."""
         if not told.is_same(self._told):
             self._told = told
             self.set_class(bool(told), "-telling")
             self.refresh()
 
     def has_room_for(self, told: Content) -> bool:
-        """Whether a message fits into the line."""
         return "\n" not in told.plain and told.cell_length <= self.screen.size.width - 2
 
     def on_mount(self) -> None:
-        """Follow what can be pressed."""
         self.screen.bindings_updated_signal.subscribe(self, self._changed)
         self._draw()
 
@@ -73,21 +71,20 @@ class KeyLine(Widget, can_focus=False):
             self.call_after_refresh(self._draw)
 
     def on_resize(self) -> None:
-        """Fit the keys into another width."""
         self._draw()
 
     def _draw(self) -> None:
-        """Paint the hints anew, unless they would be the same: most keys change nothing."""
+        """Repaint only if the shortcuts changed."""
         if self.is_attached and (hints := self._fitting()) != self._hints:
             self._hints = hints
             self.refresh()
 
     def render(self) -> Content:
-        """What is told, or the keys that fit."""
+        """Render the message if there is one, otherwise the shortcuts."""
         if self._told:
             return self._told
-        capped = self.app.native_ansi_color or self.app.no_color
-        return Content("  ").join([hint.render(capped=capped) for hint in self._hints])
+        reverse = self.app.native_ansi_color or self.app.no_color
+        return Content("  ").join([hint.render(capped=reverse) for hint in self._hints])
 
     def _fitting(self) -> tuple[_Hint, ...]:
         by_action = {
@@ -96,7 +93,7 @@ class KeyLine(Widget, can_focus=False):
             if active.binding.show
         }
         hints = [self._hint(active) for active in reversed(by_action.values())]
-        return tuple(hints[place] for place in fitting([hint.width + 2 for hint in hints], self.size.width - 1))
+        return tuple(hints[index] for index in fitting([hint.width + 2 for hint in hints], self.size.width - 1))
 
     def _hint(self, active: ActiveBinding) -> _Hint:
         binding = active.binding
@@ -105,25 +102,25 @@ class KeyLine(Widget, can_focus=False):
         )
 
     def on_click(self, event: events.Click) -> None:
-        """Press the key; one that does nothing now then says why."""
+        """Simulate the clicked key."""
         event.stop()
         if key := event.style.meta.get(_KEY):
             self.app.simulate_key(key)
 
     def on_mouse_move(self, event: events.MouseMove) -> None:
-        """Tell what the key under the pointer does."""
+        """Show the tooltip of the shortcut under the pointer."""
         key = event.style.meta.get(_KEY)
         self.tooltip = next((hint.tooltip for hint in self._hints if hint.key == key), "") or None
 
 
 def fitting(widths: Sequence[int], room: int) -> tuple[int, ...]:
-    """The places of what fits into `room`, in order: the last ones first of all, then from the beginning."""
+    """Return the indexes of the items that fit, reserving space for the last ones and then filling from the start."""
     last = range(max(0, len(widths) - _ALWAYS), len(widths))
-    left = room - sum(widths[place] for place in last)
-    chosen: list[int] = []
-    for place in range(last.start):
-        left -= widths[place]
-        if left < 0:
+    remaining = room - sum(widths[index] for index in last)
+    selected: list[int] = []
+    for index in range(last.start):
+        remaining -= widths[index]
+        if remaining < 0:
             break
-        chosen.append(place)
-    return (*chosen, *last)
+        selected.append(index)
+    return (*selected, *last)

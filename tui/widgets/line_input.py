@@ -1,4 +1,4 @@
-"""A line to type in, whose keys count in their order. Of a text of several lines it takes the first, and says so."""
+"""A single-line input that handles keys strictly in order."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from textual.widgets import Input
 
 
 class LineInput(Input):
-    """Shows one line, and takes no more."""
+    """An input that keeps only the first line of pasted text."""
 
     class LinesLeftOut(Message):
-        """Of so many pasted lines only the first was taken."""
+        """A multi-line paste was truncated to its first line."""
 
         def __init__(self, lines: int) -> None:
             super().__init__()
@@ -19,16 +19,16 @@ class LineInput(Input):
 
         @property
         def told(self) -> str:
-            """That, for a person."""
             return f"{self.lines} lines were pasted, and only the first was taken"
 
     _typed = 0
-    """Characters that were typed into the line since it has the focus, at its cursor."""
+    """The number of characters typed at the cursor since the input gained focus."""
 
     async def on_key(self, event: events.Key) -> None:
-        """Count what is typed; do what a key of the line does in its turn, before what is typed behind it.
+        """Count typed characters and run the input's bindings immediately.
 
-        Textual does so once the key came back to the app, and letters that were typed meanwhile are in the line then.
+        Textual runs bindings only after the key has bubbled to the app, by which time later characters may have been
+        inserted.
         """
         self._typed = self._typed + 1 if event.is_printable else 0
         for binding in self._bindings.key_to_bindings.get(event.key, ()):
@@ -38,12 +38,11 @@ class LineInput(Input):
                 return
 
     def on_blur(self) -> None:
-        """What is typed next is typed anew."""
         self._typed = 0
 
     def take_before(self, text: str) -> None:
-        """Take what was typed before the line had the focus, and came to others: before what was typed since."""
-        self.call_later(self._take_before, text)  # in its turn: whatever is selected when the focus comes is replaced
+        """Insert text that was typed before the input gained focus, ahead of anything typed since."""
+        self.call_later(self._take_before, text)  # Deferred, to replace the text selected on focus.
 
     def _take_before(self, text: str) -> None:
         if self.selection.is_empty:
@@ -54,7 +53,7 @@ class LineInput(Input):
             self.replace(text, *self.selection)
 
     def on_paste(self, event: events.Paste) -> None:
-        """Take the first line that says something."""
+        """Paste the first non-blank line."""
         event.stop()
         event.prevent_default()
         lines = said_lines(event.text)
@@ -65,5 +64,4 @@ class LineInput(Input):
 
 
 def said_lines(text: str) -> list[str]:
-    """The lines of a text that are not blank, without the blanks around them."""
-    return [each.strip() for each in text.splitlines() if each.strip()]
+    return [line.strip() for line in text.splitlines() if line.strip()]

@@ -1,4 +1,4 @@
-"""A list of which only the lines that can be seen are made, so that a thousand entries are as quick as ten."""
+"""A virtualized list that renders only its visible lines."""
 
 from __future__ import annotations
 
@@ -20,10 +20,9 @@ from lockwarden.tui.widgets.drawing import Drawing
 
 KeyT = TypeVar("KeyT", bound=Hashable)
 _KEPT: Final = 4
-"""Screens of drawn entries that are kept."""
 
 
-# Textual takes the default styles of the first base that is a widget, which this must not be.
+# Textual inherits default styles from the first widget base, so this mixin must not be one at run time.
 if TYPE_CHECKING:
     _AnyWidget = Widget
 else:
@@ -31,24 +30,22 @@ else:
 
 
 class KeepsReverse(_AnyWidget):
-    """A widget whose components may be drawn the other way round, which Textual leaves out of their styles."""
+    """Restores the `reverse` text style, which Textual omits from component styles."""
 
     def get_visual_style(self, *component_classes: str, partial: bool = False) -> Style:
-        """The style of some components; reversed where the style sheet says so."""
         style = super().get_visual_style(*component_classes, partial=partial)
         app = self.app
-        if not (app.native_ansi_color or app.no_color):  # elsewhere no style sheet of ours says so
+        if not (app.native_ansi_color or app.no_color):  # Our stylesheets use reverse only in these modes.
             return style
-        if any(self.get_component_styles(each).text_style.reverse for each in component_classes):
+        if any(self.get_component_styles(name).text_style.reverse for name in component_classes):
             return style + Style(reverse=True)
         return style
 
 
 class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
-    """Entries by key, each as many lines high as all others.
+    """A keyed list of equal-height entries.
 
-    What is selected is up to whoever hears of a move. The cursor does not wait for the answer, so that no key is lost
-    when several come at once.
+    The parent owns the selection. The cursor moves without waiting for it, so rapid key presses are not lost.
     """
 
     COMPONENT_CLASSES: ClassVar[set[str]] = {
@@ -70,55 +67,53 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
         super().__init__(id=id)
         self._keys: tuple[KeyT, ...] = ()
         self._selectable = 0
-        """So many keys from the first one can be selected."""
+        """The number of leading entries that can be selected."""
         self._cursor: KeyT | None = None
         self._agreed: KeyT | None = None
-        """What was selected when the entries were shown last."""
+        """The selection from the last `show_entries` call."""
         self._asked: deque[KeyT] = deque()
-        """Where a person moved, as far as nobody has answered yet."""
+        """Cursor moves that the parent has not confirmed yet."""
         self._painted: dict[KeyT, Content] = {}
-        """The contents that are on the screen."""
+        """The content currently on screen, by key."""
         self._drawing = Drawing(self, self._get_style)
         self._strips: dict[KeyT, tuple[Content, tuple[str, Style], int, list[Strip]]] = {}
-        """What was drawn last of each entry that can be seen, and what it was drawn from."""
+        """Each visible entry's last rendered strips, with their inputs."""
 
     @abstractmethod
     def content_of(self, key: KeyT, width: int) -> Content:
-        """An entry in lines of `width` cells at most; the same object as before when nothing has changed."""
+        """Render an entry within `width` cells. Return the same object as before if nothing changed."""
 
     @property
     @abstractmethod
     def entry_height(self) -> int:
-        """Lines that an entry takes."""
+        """The number of lines per entry."""
 
     has_header: ClassVar[bool] = False
-    """Whether a line stays above the entries."""
+    """Whether the list has a fixed header line."""
 
     def header(self, width: int) -> Content:  # noqa: ARG002
-        """The line above the entries."""
         return Content("")
 
     @abstractmethod
     def tell(self, key: KeyT, *, opened: bool) -> None:
-        """A person moved to an entry, or clicked on it."""
+        """Notify the parent that the user selected or opened an entry."""
 
     @property
     def cursor(self) -> KeyT | None:
-        """The entry that the cursor is on."""
         return self._cursor
 
     @property
     def on_the_way(self) -> KeyT | None:
-        """Where a person has moved, while nobody has heard of it yet; None otherwise."""
+        """The latest cursor position that the parent has not confirmed, if any."""
         return self._asked[-1] if self._asked else None
 
     @property
     def line_width(self) -> int:
-        """Cells of a line."""
+        """The content width in cells."""
         return max(1, self.scrollable_content_region.width)
 
     def show_entries(self, keys: Sequence[KeyT], selected: KeyT | None, *, fixed: Collection[KeyT] = ()) -> None:
-        """Show these entries, and then the fixed ones, which cannot be selected; only what differs is painted anew."""
+        """Show the entries followed by the unselectable `fixed` ones, repainting only changes."""
         before, self._keys, self._selectable = self._keys, (*keys, *fixed), len(keys)
         line = self._line_of_cursor(before)
         moved = self._follow(selected)
@@ -136,7 +131,7 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
             self.call_after_refresh(self._show_cursor)
 
     def _line_of_cursor(self, keys: Sequence[KeyT]) -> int | None:
-        """The line of the screen that the cursor is on, to be kept when the entries around it are others."""
+        """Return the cursor's screen line, which is preserved when the entries change."""
         return keys.index(self._cursor) * self.entry_height - self.scroll_offset.y if self._cursor in keys else None
 
     def _fit(self) -> None:
@@ -144,20 +139,18 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
 
     @property
     def _headers(self) -> int:
-        """Lines above the entries."""
         return 1 if self.has_header else 0
 
     @property
     def _room(self) -> int:
-        """Lines of the screen for entries."""
         return max(0, self.scrollable_content_region.height - self._headers)
 
     def _follow(self, selected: KeyT | None) -> bool:
-        """Take the selection over, unless a person has moved on meanwhile. Whether the cursor moved."""
+        """Move the cursor to `selected` unless newer moves are pending. Return True if it moved."""
         if selected in self._asked:
             while self._asked.popleft() != selected:
                 pass
-        elif selected != self._agreed or any(each not in self._keys for each in self._asked):
+        elif selected != self._agreed or any(key not in self._keys for key in self._asked):
             self._asked.clear()
         self._agreed = selected
         return not self._asked and self._put_cursor(selected)
@@ -165,21 +158,21 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
     def _put_cursor(self, key: KeyT | None) -> bool:
         if key == self._cursor:
             return False
-        for each in (self._cursor, key):
-            if each is not None:
-                self._painted.pop(each, None)
+        for affected in (self._cursor, key):
+            if affected is not None:
+                self._painted.pop(affected, None)
         self._cursor = key
         self._refresh_changed()
         return True
 
     def _refresh_changed(self) -> None:
-        """Paint the entries anew that can be seen and look another way now."""
+        """Repaint the visible entries whose content changed."""
         height, width = self.entry_height, self.line_width
         first = self.scroll_offset.y // height
         last = (self.scroll_offset.y + self._room) // height
-        for place, key in enumerate(self._keys[first : last + 1], start=first):
+        for index, key in enumerate(self._keys[first : last + 1], start=first):
             if self._painted.get(key) is not self.content_of(key, width):
-                self.refresh_lines(self._headers + place * height, height)
+                self.refresh_lines(self._headers + index * height, height)
 
     def _show_cursor(self) -> None:
         if self._cursor in self._keys:
@@ -189,22 +182,21 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
             self.scroll_to_region(region, spacing=Spacing(top=headers), animate=False, force=True)
 
     def on_resize(self) -> None:
-        """Lay everything out for another width, and keep the selected entry in view."""
+        """Redraw for the new size and keep the cursor in view."""
         self._fit()
         self.refresh()
         self._show_cursor()
 
     def render_line(self, y: int) -> Strip:
-        """What is on one line of the screen."""
         width, height, headers = self.line_width, self.entry_height, self._headers
         if y < headers:
             style = self.get_visual_style("line-list--header")
             return self._drawing.strips(self.header(width), style, width, 1)[0]
-        place, line = divmod(self.scroll_offset.y + y - headers, height)
-        if place >= len(self._keys):
+        index, line = divmod(self.scroll_offset.y + y - headers, height)
+        if index >= len(self._keys):
             return Strip.blank(width, self.get_visual_style("line-list--line").rich_style)
-        key = self._keys[place]
-        if place >= self._selectable:
+        key = self._keys[index]
+        if index >= self._selectable:
             style = self.get_visual_style("line-list--line", "line-list--fixed")
         elif key == self._cursor:
             style = self.get_visual_style("line-list--line", "line-list--selected")
@@ -216,24 +208,22 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
         return strips[line] if line < len(strips) else Strip.blank(width)
 
     def _strips_of(self, key: KeyT, content: Content, style: Style, width: int) -> list[Strip]:
-        """The lines of an entry; drawn anew only where it looks another way than before."""
+        """Return an entry's strips, rendering them only if its content, style or width changed."""
         if self.text_selection is not None:
             return self._drawing.strips(content, style, width, self.entry_height)
-        looks = (self.app.theme, style)
-        known = self._strips.get(key)
-        if known is None or known[0] is not content or known[1] != looks or known[2] != width:
+        appearance = (self.app.theme, style)
+        cached = self._strips.get(key)
+        if cached is None or cached[0] is not content or cached[1] != appearance or cached[2] != width:
             if len(self._strips) > _KEPT * max(1, self._room):
                 self._strips.clear()
-            known = (content, looks, width, self._drawing.strips(content, style, width, self.entry_height))
-            self._strips[key] = known
-        return known[3]
+            cached = (content, appearance, width, self._drawing.strips(content, style, width, self.entry_height))
+            self._strips[key] = cached
+        return cached[3]
 
     def action_move(self, step: int) -> None:
-        """Move by some entries."""
         self._go(self._at + step)
 
     def action_page(self, step: int) -> None:
-        """Move by as many entries as can be seen."""
         self._go(self._at + step * max(1, self._room // self.entry_height - 1))
 
     def action_end(self, step: int) -> None:
@@ -260,14 +250,13 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
             self.tell(key, opened=False)
 
     def on_click(self, event: events.Click) -> None:
-        """Tell which entry was clicked."""
         offset = event.get_content_offset(self)
         if offset is None or offset.y < self._headers:
             return
-        place = (self.scroll_offset.y + offset.y - self._headers) // self.entry_height
-        if place < self._selectable:
-            self.clicked(self._keys[place])
+        index = (self.scroll_offset.y + offset.y - self._headers) // self.entry_height
+        if index < self._selectable:
+            self.clicked(self._keys[index])
 
     def clicked(self, key: KeyT) -> None:
-        """An entry was clicked: select it, and open the one that is selected."""
+        """Select the clicked entry, or open it if it is already selected."""
         self.tell(key, opened=key == self._cursor)

@@ -1,7 +1,4 @@
-"""A short message until the next key: what was done, or why nothing was.
-
-It stands in the line of keys. Where it needs more lines than one, it takes them.
-"""
+"""A short status message, shown until the next key press."""
 
 from __future__ import annotations
 
@@ -18,9 +15,9 @@ NOTHING: Final = Content("")
 
 
 class Notice(Static):
-    """Tells by the line of keys what fits into it, and lies over it with what does not.
+    """Shows a message in the footer if it fits, and in an overlay otherwise.
 
-    To come and go it has everything on the screen laid out anew, which a message for every decision must not cost.
+    Toggling the overlay triggers a full layout, which is too slow to do for every decision.
     """
 
     DEFAULT_CSS = """
@@ -45,22 +42,20 @@ class Notice(Static):
         self._told = NOTHING
 
     def say(self, sentence: str) -> None:
-        """Tell something short."""
         self._tell(plain(on_screen(sentence)))
 
     def hide(self) -> None:
-        """A person goes on."""
         self._tell(NOTHING)
 
     def fit(self) -> None:
-        """Tell the same where there is another width."""
+        """Redisplay the message after a resize."""
         self._tell(self._told)
 
     def _tell(self, told: Content) -> None:
         self._told = told
-        keys = self.screen.query_one(KeyLine)
-        within = keys.has_room_for(told)
-        keys.tell(told if within else NOTHING)
-        if not within:
+        footer = self.screen.query_one(KeyLine)
+        fits = footer.has_room_for(told)
+        footer.tell(told if fits else NOTHING)
+        if not fits:
             self.update(told)
-        self.set_class(not within, "-shown")
+        self.set_class(not fits, "-shown")

@@ -1,4 +1,4 @@
-"""A list to choose from, each choice with a mark that is not only a colour: `(•)` for one of many, `[x]` for any."""
+"""Option lists whose selection marks do not rely on colour: `(•)` for single and `[x]` for multiple choice."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _MARKS = {(True, True): "(•)", (True, False): "( )", (False, True): "[x]", (Fa
 
 
 class VimList(KeepsReverse, OptionList):
-    """A list that letters move in, too."""
+    """An option list that also supports `j` and `k`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "cursor_down", "Down", show=False),
@@ -25,7 +25,7 @@ class VimList(KeepsReverse, OptionList):
 
 
 class Picker(VimList):
-    """Choosing is enter, space or a click; what it means is up to whoever hears of it."""
+    """Displays choices selected with Enter, Space or a click. The parent owns the selection."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("space", "select", "Choose", show=False)]
 
@@ -34,10 +34,11 @@ class Picker(VimList):
         self._one = one
 
     def show(self, choices: Iterable[tuple[str, Content, bool]]) -> None:
-        """Show these choices: name, what is said of it, and whether it is chosen. The cursor keeps its place."""
-        at = self.highlighted or 0
+        """Show (ID, label, selected) choices, keeping the cursor position."""
+        index = self.highlighted or 0
         self.set_options(
-            Option(Content.assemble(_MARKS[self._one, chosen], " ", told), id=name) for name, told, chosen in choices
+            Option(Content.assemble(_MARKS[self._one, selected], " ", label), id=name)
+            for name, label, selected in choices
         )
         if self.option_count:
-            self.highlighted = min(at, self.option_count - 1)
+            self.highlighted = min(index, self.option_count - 1)

@@ -1,7 +1,4 @@
-"""A block of prose that wraps itself: it is told how to say something for a width, and is as high as that takes.
-
-Only the lines that are seen are drawn: a long text opens as fast as a short one.
-"""
+"""A text block that rewraps for its width and draws only visible lines, so long texts open quickly."""
 
 from __future__ import annotations
 
@@ -22,11 +19,11 @@ from lockwarden.tui.widgets.drawing import Drawing, fits
 
 Rows = tuple[Content, ...]
 Prose = Callable[[int], Content | Rows]
-"""What to show for a width in cells, in one piece or line by line; no line of it is longer."""
+"""Returns the content for a width in cells, as one block or as lines. No line may exceed the width."""
 
 
 class ProseView(Widget):
-    """Shows what prose says, laid out anew for every width."""
+    """Displays the output of a `Prose` callback at the current width."""
 
     DEFAULT_CSS = """
     ProseView {
@@ -40,20 +37,20 @@ class ProseView(Widget):
         self._prose: Prose = lambda _: Content("")
         self._laid_out: tuple[int, Rows] = (-1, (Content(""),))
         self._as_it_stands: tuple[int, Rows, bool] = (-1, (), False)
-        """Whether every line of what was laid out for a width fits into it."""
+        """Whether all wrapped lines fit, for the last width and rows checked."""
         self._drawing = Drawing(self, self._get_style)
 
     def show(self, prose: Prose) -> None:
-        """Show something else: painted anew only where it differs, and the screen laid out anew only for its height."""
-        width, before = self._laid_out
+        """Replace the text. Repaint only if it changed, and request a layout only if its height changed."""
+        width, previous = self._laid_out
         self._prose, self._laid_out = prose, (-1, (Content(""),))
         if width != self.size.width or width < 1:
             self.refresh(layout=True)
             return
-        now = self._lay_out(width)
-        if len(now) != len(before):
+        rows = self._lay_out(width)
+        if len(rows) != len(previous):
             self.refresh(layout=True)
-        elif not all(content.is_same(other) for content, other in zip(now, before, strict=True)):
+        elif not all(content.is_same(other) for content, other in zip(rows, previous, strict=True)):
             self.refresh()
 
     def _lay_out(self, width: int) -> Rows:
@@ -62,28 +59,26 @@ class ProseView(Widget):
         return self._laid_out[1]
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:  # noqa: ARG002
-        """As many lines as the prose takes."""
         return len(self._lay_out(width))
 
     def render(self) -> RenderResult:
-        """All of the prose for the present width."""
         return lines(*self._lay_out(self.size.width))
 
     def render_line(self, y: int) -> Strip:
-        """One line of it; where lines are selected, or do not fit, Textual draws all of them."""
+        """Render one line, falling back to Textual if text is selected or a line does not fit."""
         width = self.size.width
         rows = self._lay_out(width)
         if self.text_selection is not None or not self._fit(width, rows):
             return super().render_line(y)
         row, style = rows[y] if y < len(rows) else Content(""), self.visual_style
-        drawn = self._drawing.strip(row, y, style, width) if row else None
-        return drawn or Strip([Segment("", style.rich_style)], 0)
+        strip = self._drawing.strip(row, y, style, width) if row else None
+        return strip or Strip([Segment("", style.rich_style)], 0)
 
     def _fit(self, width: int, rows: Rows) -> bool:
-        before = self._as_it_stands
-        if before[0] != width or before[1] is not rows:
-            self._as_it_stands = before = (width, rows, all(fits(row, width) for row in rows))
-        return before[2]
+        cached = self._as_it_stands
+        if cached[0] != width or cached[1] is not rows:
+            self._as_it_stands = cached = (width, rows, all(fits(row, width) for row in rows))
+        return cached[2]
 
 
 def _rows(prose: Content | Rows) -> Rows:
@@ -98,11 +93,9 @@ class PlaceholderView(VerticalScroll, can_focus=True):
         self._placeholder: Placeholder | None = None
 
     def compose(self) -> ComposeResult:
-        """One block of text."""
         yield ProseView()
 
     def show(self, placeholder: Placeholder | None) -> None:
-        """Show the placeholder, or nothing."""
         if placeholder == self._placeholder:
             return
         self._placeholder = placeholder

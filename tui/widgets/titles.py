@@ -1,4 +1,4 @@
-"""The title in a pane's border."""
+"""Update a pane's border titles."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from textual.widget import Widget
 
 
 def retitle(widget: Widget, title: Content, subtitle: Content) -> None:
-    """Give a pane these titles. Those that it has already are left alone: setting one paints the whole pane anew."""
+    """Set the titles only if they changed, since setting one repaints the whole pane."""
     if widget.border_title != title.markup:
         widget.border_title = title
     if widget.border_subtitle != subtitle.markup:
