@@ -260,7 +260,7 @@ class LockwardenApp(App[int]):
             return
         count = sum(decisions_of(files.sessions[path]) for path in files.unwritten)
         scope = f" in {counted(len(files.unwritten), 'file')}" if files.several else ""
-        target = "in the lock files yet" if files.several else "in the lock file yet"
+        target = "the lock files" if files.several else "the lock file"
         owner = next(screen for screen in reversed(self.screen_stack) if isinstance(screen, ReviewScreen | FilesScreen))
 
         def on_dismiss(key: str | None) -> None:
@@ -269,8 +269,10 @@ class LockwardenApp(App[int]):
             elif key == WRITE.key:
                 owner.action_write()
 
-        title = f"{counted(count, 'decision')}{scope} would be lost"
-        self.push_screen(LeaveScreen(title, f"What was decided is not {target}.", (WRITE, LEAVE)), on_dismiss)
+        title = f"Quit without saving {counted(count, 'decision')}{scope}?"
+        self.push_screen(
+            LeaveScreen(title, f"Your decisions have not been written to {target}.", (WRITE, LEAVE)), on_dismiss
+        )
 
     @work(group="leave", exclusive=True, exit_on_error=False)
     async def leave(self) -> None:
@@ -281,7 +283,7 @@ class LockwardenApp(App[int]):
             self.exit(int(self.files.exit_code))
 
     def on_terminal_lost(self) -> None:
-        self._printed_faults.write("the terminal is gone\n")
+        self._printed_faults.write("the terminal was disconnected\n")
         self._end_unfinished()
 
     @work(group="leave", exclusive=True, exit_on_error=False)

@@ -65,4 +65,4 @@ class Watching:
         if changed := [path for path, stale in updates.items() if stale]:
             subject = str(changed[0]) if len(changed) == 1 else counted(len(changed), "lock file")
             reload_key = "⟨files ask again⟩" if self._app.files.several else "⟨ask again⟩"
-            self._app.say(f"changed on disk: {subject}; {with_keys(reload_key)} reads again")
+            self._app.say(f"changed on disk: {subject}; press {with_keys(reload_key)} to reload")

@@ -74,16 +74,16 @@ def checked_keymap(chosen: Mapping[str, str]) -> dict[str, str]:
     keymap: dict[str, str] = {}
     for name, text in chosen.items():
         if name not in BY_NAME:
-            raise KeymapError(name, "nothing is called that", word=name, known=BY_NAME)
+            raise KeymapError(name, "unknown action", word=name, known=BY_NAME)
         keys = [part.strip() for part in text.split(",")] if text != "," else ["comma"]
         for key in keys:
             if not _is_key(key):
-                raise KeymapError(name, f"there is no key “{reveal(key)}”", word=key, known=_EXAMPLES)
+                raise KeymapError(name, f"unknown key “{reveal(key)}”", word=key, known=_EXAMPLES)
         keymap[name] = ",".join(keys)
     for name in keymap:
         for key in _keys(name, keymap):
             if others := sorted(other for other in _having(key, name, keymap) if other != name):
-                raise KeymapError(name, f"{key} is that of {others[0]} as well; give that another one")
+                raise KeymapError(name, f"{key} is already bound to {others[0]}; assign a different key to one of them")
     return keymap
 
 

@@ -22,7 +22,7 @@ from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 
-NO_PROGRAMS = "no other program can be opened from here"
+NO_PROGRAMS = "external programs are not available in this session"
 
 
 class Outside:
@@ -53,10 +53,10 @@ class Outside:
             self._app.say(NO_PROGRAMS)
             return
         except LockwardenError as error:
-            self._refuse("The editor cannot be opened", error)
+            self._refuse("Cannot open the editor", error)
             return
         if code:
-            self._app.say(f"the editor ended with {code}")
+            self._app.say(f"the editor exited with status {code}")
         await self._read_again(path, told=bool(code))
 
     async def _read_again(self, path: Path, *, told: bool) -> None:
@@ -65,7 +65,7 @@ class Outside:
             lock_file = review.lock_file
             if not await asyncio.to_thread(differs, Path(lock_file.path), lock_file.data):
                 if not told:
-                    self._app.say("nothing was changed in the editor, so nothing is read again")
+                    self._app.say("the lock file was not changed")
                 return
         self._app.audits.open((path,))
 
@@ -84,7 +84,7 @@ class Outside:
             await asyncio.to_thread(programs.browse, address)
         except LockwardenError as error:
             self._host.copy_to_clipboard(address)
-            self._app.say(f"{error.message}; copied instead: {address}")
+            self._app.say(f"{error.message}; copied the URL instead: {address}")
         else:
             self._app.say(f"opened {address}")
 
@@ -98,12 +98,12 @@ class Outside:
             data = await asyncio.to_thread(exported, result, path)
             await asyncio.to_thread(self._app.setup.store.save_new, Path.cwd() / path, data)
         except FileChangedError:
-            exists_error = LockwardenError(f"{path} is there already, and is not replaced", hint="choose another name")
+            exists_error = LockwardenError(f"{path} already exists", hint="choose another name")
             self._refuse("Nothing was written", exists_error)
         except LockwardenError as error:
             self._refuse("Nothing was written", error)
         else:
-            self._app.say(f"written: {path}, {counted(len(data), 'byte')}")
+            self._app.say(f"wrote {path} ({counted(len(data), 'byte')})")
 
     def _result(self, files: tuple[Path, ...]) -> RunResult:
         return RunResult(
@@ -117,7 +117,7 @@ class Outside:
         name = self._app.setup.title or str(path)
         if session.review is not None and not session.failed:
             return FileResult(path=name, review=session.review)
-        reason = reason_of(session) or "it has not been read yet"
+        reason = reason_of(session) or "the lock file has not been read yet"
         problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
         return FileResult(path=name, problems=(problem,))
 

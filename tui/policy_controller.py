@@ -74,7 +74,7 @@ class StandardsControl:
             lock_file = await asyncio.to_thread(setup.store.as_judged, review.lock_file, base=base)
             review_context = await asyncio.to_thread(setup.store.standards, lock_file, base=base)
         except LockwardenError as error:
-            self._refuse("This cannot be compared with", error)
+            self._refuse("Cannot compare with this revision", error)
             return
         self._app.setup = setup
         rebased = with_session(self._app.files, path, replace(self._app.files.sessions[path], base=base))
@@ -107,7 +107,7 @@ class StandardsControl:
             try:
                 review_context = await asyncio.to_thread(self._store.standards, lock_file, base=base)
             except LockwardenError as error:
-                self._refuse("This cannot be read", error)
+                self._refuse("Cannot reload the policy or approvals", error)
                 return
             current_review = self._app.files.sessions[path].review or session.review
             self._app.show(held_against(self._app.files, path, review_context.with_audits_of(current_review.standards)))
@@ -123,10 +123,10 @@ class StandardsControl:
             return with_signing_key(review.standards.own_policy, use.key.fingerprint, owner, patterns)
 
         self._change_policy(
-            f"Trust the key {use.key.key_id} for which providers?",
+            f"Trust key {use.key.key_id} for which providers?",
             signed or offered,
             build_content,
-            "Only keys that the policy names for a provider count for it from then on",
+            "Only keys listed in the policy will be accepted for these providers",
             warning="" if review is None else trust_warning(review.standards.policy, use),
         )
 
@@ -142,7 +142,8 @@ class StandardsControl:
             f"Trust {name_sources((spec,))[0].id} for which providers?",
             addresses,
             build_content,
-            "What this mirror gives out counts for these providers, whatever their origin registry says",
+            "Packages from this mirror will be trusted for these providers, even if they differ from the "
+            "origin registry",
         )
 
     def _change_policy(
@@ -168,7 +169,7 @@ class StandardsControl:
                     edited=lambda: edited(review, patterns),
                     before=policy.data,
                     path=lambda: self._store.policy_path(review.lock_file),
-                    notes=("The policy gets one rule more", consequence, *([warning] if warning else [])),
+                    notes=("Adds one rule to the policy", consequence, *([warning] if warning else [])),
                     save=save,
                 )
             )
@@ -211,11 +212,11 @@ class StandardsControl:
                     before=approvals.data,
                     path=lambda: self._store.approvals_path(review.lock_file),
                     notes=(
-                        "One approval is recorded",
-                        "It accepts exactly these hashes of this version, and nothing else",
+                        "Adds one approval",
+                        "The approval applies only to these hashes and this provider version",
                     ),
                     save=save,
-                    then="; sign it again with the command approve-sign" if approvals.serial else "",
+                    then="; run `lockwarden approve-sign` to sign it again" if approvals.serial else "",
                 )
             )
 
@@ -229,8 +230,8 @@ class StandardsControl:
         current = self._app.session.review
         if current is None or not as_seen(seen, current, keys):
             raise LockwardenError(
-                "results came in while the record was written, and these hashes stand otherwise now",
-                hint="look at them again, and record them once more if they are still right",
+                "the results for these hashes changed while you were entering the approval",
+                hint="review the hashes again before approving them",
             )
 
     def _look_and_write(self, change: _Change) -> None:
@@ -251,7 +252,7 @@ class StandardsControl:
                 self._refuse("Nothing was written", error)
                 return
             await self._hold_again()
-            self._app.say(f"written: {path.name}{change.then}")
+            self._app.say(f"wrote {path.name}{change.then}")
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
         """Save the ASCII-armored key exactly as it was published."""
@@ -262,11 +263,14 @@ class StandardsControl:
         try:
             await asyncio.to_thread(self._store.save_new, path, armor)
         except FileChangedError:
-            self._refuse("Nothing was written", LockwardenError(f"{path} is there already", hint="move it away first"))
+            self._refuse(
+                "Nothing was written",
+                LockwardenError(f"{path} already exists", hint="move or delete the existing file"),
+            )
         except LockwardenError as error:
             self._refuse("Nothing was written", error)
         else:
-            self._app.say(f"written: {path.name}")
+            self._app.say(f"wrote {path.name}")
 
     def _refuse(self, title: str, error: LockwardenError) -> None:
         self._host.push_screen(

@@ -52,7 +52,7 @@ class LockFileWriter:
             return
         if await self._read_back(path):
             self._app.show(steps.taken_back(self._app.files, path, last))
-            self._app.say("taken back: the lock file is as it was, and the decisions are unwritten again")
+            self._app.say("reverted the lock file; your decisions are unsaved again")
         self._app.show(compared(self._app.files))
 
     def _work(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
@@ -68,7 +68,7 @@ class LockFileWriter:
         reloaded = await self._read_back(path)
         self._app.show(compared(self._app.files))
         if reloaded:
-            self._app.say(f"written: {counted(len(data), 'byte')}")
+            self._app.say(f"wrote the lock file ({counted(len(data), 'byte')})")
 
     async def _write_each(self, changed: Sequence[Changed]) -> None:
         failures: dict[Path, LockwardenError] = {}
@@ -80,7 +80,7 @@ class LockFileWriter:
             else:
                 await self._read_back(change.path)
         self._app.show(compared(self._app.files))
-        summary = f"written: {counted(len(changed) - len(failures), 'file')}"
+        summary = f"wrote {counted(len(changed) - len(failures), 'file')}"
         if failures:
             self._refused_some(failures, len(changed), summary)
         else:
@@ -92,7 +92,7 @@ class LockFileWriter:
             title=f"{len(refused)} of {counted(asked, 'file')} {'was' if len(refused) == 1 else 'were'} not written",
             rows=((done, ""), *((error.message, error.hint) for error in refused.values())),
             safe="Back",
-            risky=f"Read {'it' if len(stale) == 1 else 'them'} again" if stale else "",
+            risky="Reload" if stale else "",
         )
 
         def on_dismiss(reload: bool | None) -> None:
@@ -116,7 +116,7 @@ class LockFileWriter:
             title="Nothing was written",
             rows=((error.message, error.hint),),
             safe="Back",
-            risky="Read it again" if changed else "",
+            risky="Reload" if changed else "",
         )
 
         def on_dismiss(reload: bool | None) -> None:

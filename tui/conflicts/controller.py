@@ -43,7 +43,7 @@ class ResolvingControl:
     @property
     def _files(self) -> ConflictFiles:
         files = self._app.setup.conflicts
-        assert files is not None  # noqa: S101 - or the screen is not offered
+        assert files is not None  # noqa: S101 - the screen is unavailable otherwise
         return files
 
     @property
@@ -122,7 +122,7 @@ class ResolvingControl:
         try:
             resolved = await self._aside(partial(self._files.resolved, state.conflict, state.reviews, choices))
         except LockwardenError as error:
-            self._refuse("That cannot be taken", error)
+            self._refuse("Cannot select this version", error)
             return
         if self._state.conflict is state.conflict:
             self._app.resolving = steps.chosen(self._state, choices, resolved)
@@ -132,7 +132,7 @@ class ResolvingControl:
         future = asyncio.ensure_future(asyncio.to_thread(work))
         done, _ = await asyncio.wait({future}, timeout=_PATIENCE)
         if not done:
-            self._app.say("working it out: this is a large conflict")
+            self._app.say("resolving a large conflict…")
         return await future
 
     def look(self, *, writing: bool) -> None:
@@ -166,7 +166,7 @@ class ResolvingControl:
         if isinstance(self._host.screen, ResolvingScreen):
             self._host.screen.dismiss(None)
         self._app.audits.open_selected()
-        self._app.say("written; git add marks it as resolved")
+        self._app.say("lock file written. Run `git add` to mark the conflict as resolved")
 
     def _refuse(self, title: str, error: LockwardenError) -> None:
         dialog = Confirmation(title=title, rows=((error.message, error.hint),), safe="Back")
@@ -175,11 +175,11 @@ class ResolvingControl:
 
 def _notes(made: ResolvedFile) -> list[str]:
     resolution = made.resolution
-    notes = [f"{counted(len(resolution.providers), 'provider')} of several sides become one each"]
+    notes = [f"Resolves conflicts in {counted(len(resolution.providers), 'provider')}"]
     omitted_rows = [
         omitted.row for provider in resolution.providers for omitted in provider.left_out if not omitted.other_version
     ]
     if omitted_rows:
-        notes.append(f"left out, since nobody vouches for it or it was not checked: {verdict_words(omitted_rows)}")
+        notes.append(f"Hashes omitted because they were not confirmed: {verdict_words(omitted_rows)}")
     notes += [f"{provider.address}: " + note for provider in resolution.providers for note in provider.notes]
     return notes

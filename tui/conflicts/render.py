@@ -35,11 +35,11 @@ def provider_rows(provider: ResolvedProvider, width: int) -> Content:
     short = f"{provider.address.namespace}/{provider.address.type}"
     name = plain(shorten_start(short, max(_LEFT, width - version.cell_length - 4)), "bold")
     if provider.entry is None:
-        text = "no hash can be accepted" if provider.refused else "nothing of it is confirmed"
+        text = "no acceptable hashes" if provider.refused else "no confirmed hashes"
     else:
         text = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
     omitted_count = sum(not omitted.other_version for omitted in provider.left_out)
-    suffix = f", {omitted_count} left out" if omitted_count else ""
+    suffix = f", {omitted_count} omitted" if omitted_count else ""
     second_line = Content.styled(shorten(f"{text}{suffix}", max(_LEFT, width - 2)), QUIET)
     return spaced(glyph(indicator) + Content(" ") + name, version) + Content("\n  ") + second_line
 
@@ -56,11 +56,11 @@ def summary_rows(state: ResolvingState, width: int) -> Content:
         names = ", ".join(
             f"{provider.address.namespace}/{provider.address.type}" for provider in resolved.resolution.unresolved
         )
-        rows += sentence(TONES[Tone.AGAINST], f"cannot be written: nothing is confirmed of {names}", width)
+        rows += sentence(TONES[Tone.AGAINST], f"cannot write the lock file: no confirmed hashes for {names}", width)
     elif resolved is not None:
-        key_hint = with_keys("⟨write resolved⟩ writes it after a look")
+        key_hint = with_keys("press ⟨write resolved⟩ to preview and write")
         identical = len(resolved.resolution.alike)
-        text = f"{counted(len(state.providers), 'provider')} in conflict, {identical} alike; {key_hint}"
+        text = f"{counted(len(state.providers), 'provider')} in conflict, {identical} identical; {key_hint}"
         rows += sentence(TONES[Tone.FOR], text, width)
     return lines(*rows)
 
@@ -72,31 +72,33 @@ def provider_detail(provider: ResolvedProvider, width: int) -> Iterator[Content]
         entry = candidate.entry
         constraints = f" ({entry.constraints})" if entry.constraints else ""
         yield from labelled(candidate.side, f"{entry.version}{constraints}, line {entry.line}", width)
-        text = verdict_words(row for row in candidate.review.rows if row.locked) or "no hash at all"
+        text = verdict_words(row for row in candidate.review.rows if row.locked) or "no hashes"
         yield from labelled("", plain(text, QUIET), width)
     indicator = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
-    yield from labelled("Taken", plain(f"{provider.version}, {provider.why}", indicator.style), width)
+    yield from labelled("Selected", plain(f"{provider.version}, {provider.why}", indicator.style), width)
     if len(versions_of(provider)) > 1:
-        yield from labelled("", plain(with_keys("⟨take⟩ takes another version"), QUIET), width)
+        yield from labelled("", plain(with_keys("press ⟨take⟩ to switch version"), QUIET), width)
     for note in provider.notes:
         yield from sentence(TONES[Tone.NOTE], note, width)
     rejected = [omitted for omitted in provider.left_out if not omitted.other_version]
     if rejected:
-        yield from heading("Left out", width)
+        yield from heading("Omitted hashes", width)
     for omitted_hash in rejected:
         yield from sentence(
             VERDICTS[omitted_hash.row.verdict], f"{omitted_hash.row.verdict} {omitted_hash.row.hash}", width
         )
-        yield from hanging(Content("  "), plain(f"of {' and '.join(omitted_hash.sides)}", QUIET), width)
+        yield from hanging(Content("  "), plain(f"from {' and '.join(omitted_hash.sides)}", QUIET), width)
         for reason in omitted_hash.row.reasons:
             yield from _reason(reason, width)
     other_version_count = len(provider.left_out) - len(rejected)
     if other_version_count:
         yield from sentence(
-            TONES[Tone.NOTE], f"{counted(other_version_count, 'hash', 'hashes')} of another version left out", width
+            TONES[Tone.NOTE],
+            f"omitted {counted(other_version_count, 'hash', 'hashes')} belonging to another version",
+            width,
         )
     if provider.kept:
-        yield from heading("Written", width)
+        yield from heading("Hashes to write", width)
     for row in provider.kept:
         yield from sentence(VERDICTS[row.verdict], f"{row.hash}  {row.label}", width)
 

@@ -41,7 +41,7 @@ class ResolvedList(LineList[int]):
 
     def show(self, state: ResolvingState) -> None:
         self._providers = state.providers
-        retitle(self, Content("In conflict"), Content(""))
+        retitle(self, Content("Conflicts"), Content(""))
         self.show_entries(range(len(self._providers)), state.selected if self._providers else None)
 
     @property
@@ -54,7 +54,7 @@ class ResolvedList(LineList[int]):
         ]
         return Content("\n").join(rows)
 
-    def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - its text stands beside it
+    def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - the details are always visible
         self.post_message(self.ResolvedProviderChosen(key))
 
 
@@ -69,7 +69,7 @@ class ResolvingScreen(SpeakingScreen):
     AUTO_FOCUS = "#resolved-list"
     BINDINGS: ClassVar[list[BindingType]] = [
         *RESOLVING_BINDINGS,
-        Binding("right,l", "app.focus_next", "Text", show=False, id="resolving.text"),
+        Binding("right,l", "app.focus_next", "Details", show=False, id="resolving.text"),
         Binding("left,h", "app.focus_previous", "Providers", show=False, id="resolving.list"),
     ]
 
@@ -111,13 +111,13 @@ class ResolvingScreen(SpeakingScreen):
     def why_not(self, action: str) -> str:
         state, name = self.state, action.partition("(")[0]
         if name in _NEEDING and (state.made is None or state.placeholder is not None):
-            return "the sides were not audited yet"
+            return "the sides of the conflict have not been audited yet"
         match name:
             case "take":
                 several = state.provider is not None and len(versions_of(state.provider)) > 1
-                return "" if several else "the sides lock the same version of it"
+                return "" if several else "all sides lock the same version of this provider"
             case "diff" | "write" if state.made is not None and state.made.after is None:
-                return "nothing is confirmed of some provider, so nothing can be written"
+                return "cannot write the lock file: a provider has no confirmed hashes"
         return ""
 
     @on(ResolvedList.ResolvedProviderChosen)

@@ -35,7 +35,7 @@ def _cut(names: Sequence[str], width: int) -> dict[str, str]:
         if len(group) == 1:
             shortened[group[0]] = text
             continue
-        prefix = os.path.commonprefix(group)  # noqa: RUF071 - of letters, not of folders
+        prefix = os.path.commonprefix(group)  # noqa: RUF071 - a character prefix is intended
         start = _start(prefix, width)
         if start <= len(_CUT):
             shortened.update(dict.fromkeys(group, text))

@@ -49,7 +49,7 @@ class FileList(LineList[Path]):
         listed = files.listed
         is_filtered = len(listed) < len(files.sessions)
         title = f"Lock files: {len(listed):,} of {len(files.sessions):,}" if is_filtered else "Lock files"
-        subtitle = with_keys("nothing is called so, ⟨files back⟩ clears") if files.words and not listed else ""
+        subtitle = with_keys("no matches, ⟨files back⟩ to clear") if files.words and not listed else ""
         retitle(self, Content(title), Content(subtitle))
         self.show_entries(listed, files.current if files.current in listed else None)
 

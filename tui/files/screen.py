@@ -70,7 +70,7 @@ class FilesScreen(SpeakingScreen):
         yield AuditProgress(id="title")
         yield PulseLine(self.lockwarden.audits.moment)
         yield ProseView(id="summary")
-        yield FilterLine("words of a path")
+        yield FilterLine("filter by path")
         yield FileList(self._lines)
         with VerticalScroll(id="file-detail"):
             yield ProseView()
@@ -116,33 +116,33 @@ class FilesScreen(SpeakingScreen):
     def why_not(self, action: str) -> str:
         match action.partition("(")[0]:
             case "write" | "diff":
-                return "" if self._lines.summary(self.files).unwritten else "no decision changes a lock file yet"
+                return "" if self._lines.summary(self.files).unwritten else "no unsaved changes"
             case "ask_again":
                 stale = any(session.stale for session in self.files.sessions.values())
                 running = self.files.progress.running and not stale
-                return "the audit is still running; ⟨files back⟩ cancels it" if running else ""
+                return "the audit is still running; press ⟨files back⟩ to cancel" if running else ""
             case "back":
                 is_filtered = self.files.words or self.files.chosen
                 busy = self.files.progress.running or is_filtered or not self._in_list
-                return "" if busy else "no audit is running; ⟨files leave⟩ leaves"
+                return "" if busy else "no audit is running; press ⟨files leave⟩ to quit"
             case "objection":
                 summary = self._lines.summary(self.files)
-                return "" if summary.worst.objects or summary.changed else "nothing speaks against any file"
+                return "" if summary.worst.objects or summary.changed else "no lock file has findings"
             case "changes_only":
                 if self.files.has_changes or self.files.changes_only:
                     return ""
                 has_base = any(session.base for session in self.files.sessions.values())
-                return "no change touches any file here" if has_base else "there is no base to compare with"
+                return "no lock file differs from the base revision" if has_base else "no base revision is selected"
             case "modules":
                 return why_no_modules(self)
             case "resolve":
                 placeholder = self.files.session.placeholder
                 resolvable = placeholder is not None and placeholder.in_conflict and self.lockwarden.setup.conflicts
-                return "" if resolvable else "this lock file is in no conflict"
+                return "" if resolvable else "this lock file has no merge conflict"
             case "drift":
                 session = self.files.session
                 drift = self.files.drifts_of(session) or self.files.both_of(session)
-                return "" if drift else "no other file locks it differently"
+                return "" if drift else "this lock file has no drift from the other lock files"
             case _:
                 return ""
 
@@ -261,7 +261,7 @@ class FilesScreen(SpeakingScreen):
         try:
             changed = await asyncio.to_thread(changed_files, self.files, self.lockwarden.setup.second_reader)
         except LockwardenError as error:
-            dialog = Confirmation(title="This cannot be written", rows=((error.message, error.hint),), safe="Back")
+            dialog = Confirmation(title="Cannot write the lock files", rows=((error.message, error.hint),), safe="Back")
             self.app.push_screen(ConfirmScreen(dialog))
             return
 

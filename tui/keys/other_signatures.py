@@ -33,12 +33,11 @@ _LOUD: Final = frozenset(
     }
 )
 _ASK: Final = (
-    "whatever the policy names, this one counts for nothing: ask whoever signs these packages, by another way than this"
-    " registry"
+    "no policy can make this signature acceptable. Contact the signer through a channel other than this registry"
 )
 _NAME: Final = (
-    "no registry brings the keys of this scheme: it counts once the policy names a key or an identity that you have"
-    " from its owner, by another way than this registry"
+    "registries do not publish keys for this scheme. To trust the signature, get the key or identity "
+    "directly from its owner and add it to your policy"
 )
 _OPEN_STATES: Final = frozenset({EvidenceState.UNSUPPORTED, EvidenceState.LOG_PROOF_MISSING, EvidenceState.LOG_UNKNOWN})
 
@@ -52,7 +51,7 @@ def other_row(signing: OtherSigning, width: int) -> Content:
     """Render a signature's signer, scheme, state and provider."""
     signature = signing.signature
     name = "unknown key" if signature.state is EvidenceState.NO_KNOWN_KEY else signature.signer.name or "unknown signer"
-    text = f"{'named by the policy' if signature.counts else signature.state.label}, {provider_name(signing.address)}"
+    text = f"{'trusted by policy' if signature.counts else signature.state.label}, {provider_name(signing.address)}"
     return list_row(_look(signing), name, signature.scheme, text, width)
 
 
@@ -75,28 +74,28 @@ def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
     yield from labelled("scheme", str(signature.scheme), width)
     signer = signature.signer
     if signer.fingerprint:
-        key_label = "says it is of" if signature.state is EvidenceState.NO_KNOWN_KEY else "key"
+        key_label = "claimed key" if signature.state is EvidenceState.NO_KNOWN_KEY else "key"
         yield from labelled(key_label, plain(signer.fingerprint, "bold"), width)
     for label, value in (
         ("identity", signer.subject),
         ("issuer", signer.issuer),
         ("built from", signer.source_repository),
-        ("at", signer.source_ref),
+        ("source ref", signer.source_ref),
     ):
         if value:
             yield from labelled(label, value, width)
     yield from labelled("document", f"{signature.document.kind} {signature.document.digest}", width)
-    yield from labelled("found at", signature.found_at, width)
+    yield from labelled("location", signature.found_at, width)
     yield from labelled(
-        "time", f"{signature.signed_at:%Y-%m-%d %H:%M} UTC" if signature.signed_at else "none is proven", width
+        "time", f"{signature.signed_at:%Y-%m-%d %H:%M} UTC" if signature.signed_at else "not verified", width
     )
     yield from labelled("log", signature.log.label, width)
     for name, value in signature.claims:
-        yield from labelled("signer states", f"{name}: {value}", width)
+        yield from labelled("signer's claim", f"{name}: {value}", width)
     yield from heading("Trust", width)
     yield from _trust(signing, width)
     if signing.hashes:
-        yield from heading(f"Leads to {counted(len(signing.hashes), 'hash', 'hashes')}", width)
+        yield from heading(f"Covers {counted(len(signing.hashes), 'hash', 'hashes')}", width)
         for hash_ in sorted(signing.hashes):
             yield from hanging(Content(""), plain(hash_.text), width)
 
@@ -104,7 +103,7 @@ def _detail(signing: OtherSigning, width: int) -> Iterator[Content]:
 def _trust(signing: OtherSigning, width: int) -> Iterator[Content]:
     signature = signing.signature
     if signature.counts:
-        yield from sentence(_COUNTS, f"{signature.rule} names the signer for {provider_name(signing.address)}", width)
+        yield from sentence(_COUNTS, f"{signature.rule} trusts this signer for {provider_name(signing.address)}", width)
         return
     hint = _ASK if is_loud(signing) else _NAME
     yield from hanging(Content("→ "), plain(hint, QUIET), width)

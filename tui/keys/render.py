@@ -59,7 +59,7 @@ def key_row(use: KeyUse, policy: Policy, width: int) -> Content:
     states = ["not trusted"] if distrusted else ["trusted"] if is_trusted(policy, use) else []
     states += [] if key.state is KeyState.VALID else [key.state.label]
     signature_count = sum(signing.made_here and signing.state is not SignatureState.BAD for signing in use.signings)
-    text = ", ".join([*states, f"signed {signature_count}" if signature_count else "signed nothing"])
+    text = ", ".join([*states, f"signed {signature_count}" if signature_count else "no signatures"])
     return list_row(indicator, _owner(key), key.key_id, text, width)
 
 
@@ -71,7 +71,7 @@ def keyless_row(keyless: Keyless, width: int) -> Content:
     """Render a release that has no published key, or whose key could not be fetched."""
     if keyless.outcome is Outcome.ANSWERED:
         return list_row(_NOBODY, "no key", "", keyless.name, width)
-    return list_row(OUTCOMES[keyless.outcome], "no key known", "", keyless.name, width)
+    return list_row(OUTCOMES[keyless.outcome], "key unknown", "", keyless.name, width)
 
 
 def list_row(look: Look, name: str, id_: str, told: str, width: int) -> Content:
@@ -104,7 +104,7 @@ def _key_detail(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: in
     yield from labelled("fingerprint", plain(fingerprint_groups(key.fingerprint), "bold"), width)
     yield from labelled("key ID", key.key_id, width)
     for number, user_id in enumerate(key.user_ids or ("none",)):
-        yield from labelled("claims to be" if number == 0 else "", user_id, width)
+        yield from labelled("claimed user ID" if number == 0 else "", user_id, width)
     yield from labelled("algorithm", key.algorithm, width)
     yield from labelled("created", _day(key.created), width)
     yield from labelled("expires", _day(key.expires) if key.expires else "never", width)
@@ -120,7 +120,7 @@ def _key_detail(use: KeyUse, others: Sequence[KeyUse], policy: Policy, width: in
     yield from _trust(use, policy, width)
     yield from heading("Signatures", width)
     if not use.signings:
-        yield from hanging(Content(""), plain("it was offered for nothing that was looked at", QUIET), width)
+        yield from hanging(Content(""), plain("not published for any audited release", QUIET), width)
     for signing in use.signings:
         yield from _signing(signing, use, width)
     yield from _hashes(use, width)
@@ -130,9 +130,9 @@ def _look_alikes(key: KeySeen, others: Sequence[KeyUse]) -> Iterator[tuple[str, 
     """Yield a warning and the fingerprint of each other key with the same user ID or short key ID."""
     for other in (use.key for use in others if use.key.fingerprint != key.fingerprint):
         if set(key.user_ids) & set(other.user_ids):
-            yield "another key claims the same name:", other.fingerprint
+            yield "another key has the same user ID:", other.fingerprint
         elif other.fingerprint[-_SHORT_ID:] == key.fingerprint[-_SHORT_ID:]:
-            yield "another key ends with the same digits:", other.fingerprint
+            yield "another key has the same short key ID:", other.fingerprint
 
 
 def _now(use: KeyUse) -> str:
@@ -156,37 +156,37 @@ def _trust(use: KeyUse, policy: Policy, width: int) -> Iterator[Content]:
         elif trust is False:
             rules = ", ".join(dict.fromkeys(str(key.rule) for key in policy.keys_for(signing.address)))
             if signing.made_here:
-                messages[f"signs for {name}, for which {rules} names another key"] = _ALARM
+                messages[f"signed {name}, but {rules} pins a different key"] = _ALARM
             else:
-                messages.setdefault(f"not trusted for {name}: {rules} names another key", _ASIDE)
+                messages.setdefault(f"not trusted for {name}: {rules} pins a different key", _ASIDE)
     for text, indicator in messages.items():
         yield from sentence(indicator, text, width)
     if _ALARM in messages.values():
-        hint = "ask the maintainers whether they changed their key, by another way than the registry"
+        hint = "confirm the key change with the maintainers through a channel other than the registry"
         yield from hanging(Content("→ "), plain(hint), width)
     if not messages:
         yield from hanging(
             Content(""),
-            plain("no policy names keys for these providers, so any key counts that its registry offers", QUIET),
+            plain("no keys are pinned for these providers, so any key published by the registry is accepted", QUIET),
             width,
         )
 
 
 def _signing(signing: SignedByKey, use: KeyUse, width: int) -> Iterator[Content]:
     release = f"{provider_name(signing.address)} {signing.version}"
-    document = f"{signing.document} of {signing.source}"
+    document = f"{signing.document} from {signing.source}"
     if not signing.made_here:
         reason = "" if signing.state is SignatureState.UNKNOWN_ISSUER else f": {signing.state.label}"
-        yield from sentence(_ASIDE, f"{release}: offered, and did not sign {document}{reason}", width)
+        yield from sentence(_ASIDE, f"{release}: key is published, but did not sign {document}{reason}", width)
         return
     indicator = _SIGNATURES.get(signing.state, _ALARM)
     state = "good signature" if signing.state is SignatureState.GOOD else signing.state.label
     reason = f", {signing.detail}" if signing.detail else ""
     yield from sentence(indicator, f"{release}: {state}{reason}, on {document}", width)
     if signing.state is SignatureState.BAD:
-        yield from hanging(Content("  "), plain("the signature names this key, which did not sign the document"), width)
+        yield from hanging(Content("  "), plain("the signature names this key but does not match the document"), width)
         return
-    validity = "valid when it signed" if signing.valid_when_signed else "not valid when it signed"
+    validity = "key valid at that time" if signing.valid_when_signed else "key not valid at that time"
     details = spaced(
         plain(f"signed on {_day(signing.signed_at)}, {validity}"),
         plain(f"covers {counted(len(signing.hashes), 'hash', 'hashes')}"),
@@ -194,7 +194,7 @@ def _signing(signing: SignedByKey, use: KeyUse, width: int) -> Iterator[Content]
     )
     yield from hanging(Content("  "), details, width)
     if signing.signing_fingerprint != use.key.fingerprint:
-        subkey = f"made by the subkey {fingerprint_groups(signing.signing_fingerprint)}"
+        subkey = f"signed with subkey {fingerprint_groups(signing.signing_fingerprint)}"
         yield from hanging(Content("  "), plain(subkey, QUIET), width)
 
 
@@ -214,24 +214,24 @@ def unknown_issuer_detail(unknown_issuer: UnknownIssuer, width: int) -> Content:
 
 def _unknown_issuer_detail(seen: UnknownIssuer, width: int) -> Iterator[Content]:
     document = f"{seen.document} of {provider_name(seen.address)} {seen.version} at {seen.source}"
-    yield from sentence(_ALARM, f"{document} is signed by a key that the registry does not offer", width)
+    yield from sentence(_ALARM, f"{document} is signed by a key that the registry does not publish", width)
     for issuer in seen.issuers:
-        yield from labelled("signature says", fingerprint_groups(issuer), width)
+        yield from labelled("claimed issuer", fingerprint_groups(issuer), width)
     for offered in seen.offered or ("none",):
-        yield from labelled("registry offers", fingerprint_groups(offered) if seen.offered else offered, width)
-    hint = "the signature may be right: its key is missing, so that it proves nothing; ask the provider's maintainers"
+        yield from labelled("published key", fingerprint_groups(offered) if seen.offered else offered, width)
+    hint = "the signature cannot be verified without its key. Ask the provider's maintainers to publish the key"
     yield from hanging(Content("→ "), plain(hint, QUIET), width)
 
 
 def keyless_detail(keyless: Keyless, width: int) -> Content:
     if keyless.outcome is not Outcome.ANSWERED:
-        hint = join_hints(("whether anybody signed it is not known", keyless.hint))
-        rows = [*sentence(OUTCOMES[keyless.outcome], f"No key known for {keyless.name}: {keyless.why}", width)]
+        hint = join_hints(("could not determine whether this release is signed", keyless.hint))
+        rows = [*sentence(OUTCOMES[keyless.outcome], f"Key unknown for {keyless.name}: {keyless.why}", width)]
         return lines(*rows, *hanging(Content("→ "), plain(on_screen(hint), QUIET), width))
-    hint = "nobody's signature stands behind its hashes; ask the provider's maintainers to publish their key"
+    hint = "no verified signature covers these hashes. Ask the provider's maintainers to publish their key"
     rows = [*sentence(_NOBODY, f"No key for {keyless.name}: {keyless.why}", width)]
     return lines(*rows, *hanging(Content("→ "), plain(hint, QUIET), width))
 
 
 def _day(time: datetime | None) -> str:
-    return "at an unknown time" if time is None else f"{time.astimezone(UTC):%Y-%m-%d}"
+    return "unknown date" if time is None else f"{time.astimezone(UTC):%Y-%m-%d}"

@@ -57,7 +57,7 @@ class SigningKeysScreen(SpeakingScreen):
     AUTO_FOCUS = "#key-list"
     BINDINGS: ClassVar[list[BindingType]] = [
         *SIGNING_KEY_BINDINGS,
-        Binding("right,l", "app.focus_next", "Text", show=False, id="keys.next"),
+        Binding("right,l", "app.focus_next", "Details", show=False, id="keys.next"),
         Binding("left,h", "app.focus_previous", "Keys", show=False, id="keys.previous"),
     ]
 
@@ -164,7 +164,7 @@ class SigningKeysScreen(SpeakingScreen):
 
     def why_not(self, action: str) -> str:
         needs_key = action in _OF_A_KEY and self._key is None
-        return "no key is selected, so there is none to trust, copy or export" if needs_key else ""
+        return "select a signing key first" if needs_key else ""
 
     def action_copy(self) -> None:
         """Copy the fingerprint."""
@@ -187,10 +187,13 @@ class SigningKeysScreen(SpeakingScreen):
             return
         path = self.lockwarden.files.current.parent / f"{use.key.fingerprint}.asc"
         dialog = Confirmation(
-            title="Save the key's armour",
+            title="Export the public key?",
             rows=(
-                (f"The key is written to {path}, as its registry offered it.", "a file that is there is not replaced"),
-                (fingerprint_groups(use.key.fingerprint), "its user IDs are claims that nobody has checked"),
+                (
+                    f"The ASCII-armored key from the registry will be saved to {path}.",
+                    "an existing file will not be overwritten",
+                ),
+                (fingerprint_groups(use.key.fingerprint), "the key's user IDs have not been verified"),
             ),
             safe="Cancel",
             risky="Save",
@@ -270,8 +273,8 @@ def _line_for(address: ProviderAddress | None, review: Review | None, items: Map
 
 def _nothing(session: Session) -> Content:
     if session.review is None or session.progress.running:
-        return Content("No key was seen yet; the audit is still running.")
+        return Content("No keys found yet. The audit is still running.")
     return lines(
-        plain("No key was seen: only origin registries have any of GPG."),
-        plain(with_keys("→ go back and choose sources with ⟨sources⟩"), "$text-muted"),
+        plain("No keys found. Only origin registries publish GPG keys."),
+        plain(with_keys("→ go back and press ⟨sources⟩ to choose sources"), "$text-muted"),
     )

@@ -59,7 +59,7 @@ class ModulesControl:
     @property
     def _files(self) -> ModuleAccess:
         access = self._app.setup.modules
-        assert access is not None  # noqa: S101 - or the screen is not offered
+        assert access is not None  # noqa: S101 - the screen is unavailable otherwise
         return access
 
     @property
@@ -124,10 +124,10 @@ class ModulesControl:
         try:
             resolved = await self._files.resolved(listing, report_progress)
         except LockwardenError as error:
-            self._refuse("Nobody could be asked", error)
+            self._refuse("Cannot query the module sources", error)
         else:
             self._app.modules = steps.resolved(self._state, resolved)
-            self._app.say("asked: each call says what it means today, or why that is not known")
+            self._app.say("finished querying sources; select a module to see its result")
         finally:
             if run is self._run:
                 self._app.modules = steps.not_asking(self._state)
@@ -150,20 +150,20 @@ class ModulesControl:
         if listing is None:
             return
         self._listen()
-        self._app.say(with_keys("fetching both packages; ⟨modules back⟩ cancels it"))
+        self._app.say(with_keys("downloading both packages; press ⟨modules back⟩ to cancel"))
         self._app.modules = steps.fetching(self._state, fetching=True)
         try:
             diff = (await self._files.diffed(listing, listed)).diff
         except LockwardenError as error:
-            self._refuse("Nothing could be compared", error)
+            self._refuse("Cannot compare the packages", error)
             return
         finally:
             self._app.modules = steps.fetching(self._state, fetching=False)
         if isinstance(diff, Unresolved):
-            self._refuse("What is new in it is not known", LockwardenError(diff.reason, hint=diff.hint))
+            self._refuse("Cannot compare the packages", LockwardenError(diff.reason, hint=diff.hint))
             return
         screen = FileDiffScreen(
-            package_difference(diff), title=f"What is new in {listed.key}", notes=package_notes(diff), writing=False
+            package_difference(diff), title=f"Changes in {listed.key}", notes=package_notes(diff), writing=False
         )
         self._host.push_screen(screen)
 
@@ -198,19 +198,19 @@ class ModulesControl:
         except LockwardenError as error:
             self._refuse("Nothing was written", error)
             return
-        skipped = tuple(f"{call.call.path}:{call.call.line} stays: " + reason for call, reason in pins.left_out)
+        skipped = tuple(f"{call.call.path}:{call.call.line} not pinned: " + reason for call, reason in pins.left_out)
         if not pins.files:
-            self._refuse("Nothing was written", LockwardenError(skipped[0] if skipped else "nothing is left to pin"))
+            self._refuse("Nothing was written", LockwardenError(skipped[0] if skipped else "no modules left to pin"))
             return
         count = sum(len(file.calls) for file in pins.files)
         notes = (
-            f"{counted(count, 'source')} in {counted(len(pins.files), 'file')} cannot mean anything else from then on",
-            "Install them anew and accept them: for the client and the module lock they are other sources",
+            f"Pins {counted(count, 'source')} in {counted(len(pins.files), 'file')} to an immutable revision",
+            "Pinning changes the source address, so run `init` and accept the modules again afterwards",
             *skipped,
         )
         screen = FileDiffScreen(
             difference_of_files((file.path, file.shown_before, file.shown_after) for file in pins.files),
-            title="The configuration",
+            title="Configuration",
             notes=notes,
         )
         if await self._host.push_screen_wait(screen):
@@ -232,7 +232,7 @@ class ModulesControl:
                 written.append(name)
         if written:
             await self._read()
-            self._app.say(f"written: {', '.join(written)}" if len(written) < 4 else f"written: {len(written)} files")
+            self._app.say(f"wrote {', '.join(written)}" if len(written) < 4 else f"wrote {len(written)} files")
 
     def _refuse(self, title: str, error: LockwardenError) -> None:
         self._host.push_screen(
@@ -243,7 +243,7 @@ class ModulesControl:
 def _notes(made: Acceptance, calls: tuple[ListedCall, ...], state: ModulesState) -> tuple[str, ...]:
     locked_entries = [call.held_against.entry for call in calls if call.held_against is not None]
     moved = [
-        f"{listed.key} meant {entry.revision} when it was accepted, and means {listed.resolution.revision} today"
+        f"{listed.key} was accepted at {entry.revision} but now resolves to {listed.resolution.revision}"
         for listed in calls
         if isinstance(listed.resolution, Resolved)
         and listed.held_against is not None
@@ -251,19 +251,21 @@ def _notes(made: Acceptance, calls: tuple[ListedCall, ...], state: ModulesState)
         and entry.revision not in {"", listed.resolution.revision}
     ]
     changed = [
-        f"of {call.key}, {'; '.join(call.held_against.differences)}"
+        f"{call.key}: {'; '.join(call.held_against.differences)}"
         for call in calls
         if call.held_against is not None and call.held_against.differences
     ]
     replaced = sum(module is not None for module in locked_entries)
-    headline = f"{counted(len(made.entries), 'source')} accepted as {'it is' if len(made.entries) == 1 else 'they are'}"
-    base_notes = (f"The module lock of {state.base} counts until it has this, too",) if state.base else ()
+    headline = f"Accepts {counted(len(made.entries), 'module source')}"
+    base_notes = (
+        (f"The module lock file at {state.base} applies until this change is merged there",) if state.base else ()
+    )
     return (
-        f"{headline}{', in the place of what was accepted before' if replaced else ''}",
+        f"{headline}{', replacing earlier entries' if replaced else ''}",
         *moved,
         *changed,
-        *((with_keys("What is new in it, file by file, is on key ⟨module diff⟩ of the list"),) if moved else ()),
-        "The files are those that lie here; nobody has compared them with what the source means today",
+        *((with_keys("To see the changed files, go back and press ⟨module diff⟩"),) if moved else ()),
+        "This records the installed files. They have not been compared with the upstream source",
         *base_notes,
     )
 

@@ -62,16 +62,16 @@ def _of_file(file: FileDiff) -> Iterator[DiffLine]:
 
 def package_notes(diff: PackageDiff) -> tuple[str, ...]:
     total = len(diff.files) + diff.left_out
-    suffix = f"; {diff.left_out} of them are not shown" if diff.left_out else ""
+    suffix = f" ({diff.left_out} changed but not shown)" if diff.left_out else ""
     return (
-        f"{counted(total, 'file')} {'differs' if total == 1 else 'differ'}, {diff.alike} alike{suffix}",
+        f"{counted(total, 'file')} changed, {diff.alike} unchanged{suffix}",
         f"accepted: {diff.before}",
-        f"today: {diff.after}",
+        f"current: {diff.after}",
     )
 
 
-_AGAIN: Final = "⟨ask modules⟩ reads it again"
-_OTHERS: Final = "the others are listed all the same; ⟨ask modules⟩ reads them again"
+_AGAIN: Final = "press ⟨ask modules⟩ to reload"
+_OTHERS: Final = "the other module calls are still listed; press ⟨ask modules⟩ to reload"
 _HUES: Final = {
     Pinning.IMMUTABLE: Hue.GOOD,
     Pinning.NAMED: Hue.OPEN,
@@ -120,10 +120,10 @@ def state_of(listed: ListedCall) -> tuple[Look, str]:
     comparison, resolution = listed.held_against, listed.resolution
     if comparison is not None and comparison.entry is not None:
         same = isinstance(resolution, Resolved) and comparison.entry.revision == resolution.revision
-        return _GOOD, "means what was accepted" if same else "accepted"
+        return _GOOD, "at accepted revision" if same else "accepted"
     if isinstance(resolution, Resolved):
-        return _ASIDE, "asked"
-    return _ASIDE, "" if listed.classified.pinning is Pinning.LOCAL else "not asked"
+        return _ASIDE, "resolved"
+    return _ASIDE, "" if listed.classified.pinning is Pinning.LOCAL else "not queried"
 
 
 def summary_line(state: ModulesState, width: int) -> Content:
@@ -135,15 +135,15 @@ def summary_line(state: ModulesState, width: int) -> Content:
     parts = [Content.styled(counted(len(listing.calls), "module call"), "bold")]
     if state.asking is not None:
         done, total = state.asking
-        parts.append(Content.assemble(glyph(WAITING), f" asked {done} of {total}"))
+        parts.append(Content.assemble(glyph(WAITING), f" queried {done} of {total}"))
     if state.fetching:
-        parts.append(Content.assemble(glyph(WAITING), " fetching packages"))
+        parts.append(Content.assemble(glyph(WAITING), " downloading packages"))
     if failing_count := sum(
         any(finding.severity is Severity.ERROR for finding in findings_of(call)) for call in listing.calls
     ):
         parts.append(Content.styled(f"✗ {counted(failing_count, 'finding')}", TONES[Tone.AGAINST].style))
     if listing.problems:
-        parts.append(Content.styled(f"✗ {len(listing.problems)} not read", TONES[Tone.AGAINST].style))
+        parts.append(Content.styled(f"✗ {len(listing.problems)} unreadable", TONES[Tone.AGAINST].style))
     parts += [
         Content.styled(f"{CLASSES[pinning].glyph} {counts[pinning]} {pinning.label}", CLASSES[pinning].style)
         for pinning in Pinning
@@ -169,7 +169,7 @@ def call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator
         yield from labelled("Version", call.version, width)
     kind = f", {classification.kind}" if classification.kind and classification.kind != classification.pinning else ""
     yield from labelled(
-        "Class", Content.styled(f"{indicator.glyph} {classification.pinning.label}{kind}", indicator.style), width
+        "Pinning", Content.styled(f"{indicator.glyph} {classification.pinning.label}{kind}", indicator.style), width
     )
     yield from labelled("", plain(on_screen(classification.reason), QUIET), width)
     if listed.installed is not None:
@@ -180,13 +180,13 @@ def call_detail(listed: ListedCall, state: ModulesState, width: int) -> Iterator
     for finding in findings_of(listed):
         yield from sentence(_SEVERITIES[finding.severity], finding.message, width)
         yield from advice(finding.hint, width)
-    yield from heading("What can be done", width)
+    yield from heading("Actions", width)
     for key, action, reason in (
-        ("⟨accept module⟩", "accept it", why_not_accepted(listed)),
-        ("⟨pin module⟩", "pin it", why_not_pinned(listed)),
+        ("⟨accept module⟩", "accept this module", why_not_accepted(listed)),
+        ("⟨pin module⟩", "pin this module", why_not_pinned(listed)),
     ):
         text = plain(
-            f"{action} as it is today, after a look at the difference"
+            f"{action} at its current revision (shows the diff first)"
             if not reason
             else f"cannot {action}: {on_screen(reason)}"
         )
@@ -203,15 +203,15 @@ def _installed(listed: ListedCall, state: InstalledState) -> str:
 
 def _accepted(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:
     lock = None if state.found is None else state.found.lock
-    base = f" of {lock.at_base}" if lock is not None and lock.at_base else ""
+    base = f" at {lock.at_base}" if lock is not None and lock.at_base else ""
     entry = None if listed.held_against is None else listed.held_against.entry
     if entry is not None:
-        yield from labelled("Accepted", entry.revision or "without a revision, which was not known", width)
+        yield from labelled("Accepted", entry.revision or "revision was unknown", width)
         for line in _of_entry(entry, base):
             yield from labelled("", plain(line, QUIET), width)
     else:
         lock_missing = lock is None or lock.lock is None
-        text = f"there is no module lock{base} yet" if lock_missing else f"the module lock{base} has no entry for it"
+        text = f"no module lock file{base}" if lock_missing else f"no entry in the module lock file{base}"
         yield from labelled("Accepted", text, width)
 
 
@@ -224,18 +224,18 @@ def _of_entry(entry: LockedModule, base: str) -> Iterator[str]:
 def _today(listed: ListedCall, state: ModulesState, width: int) -> Iterator[Content]:
     match listed.resolution:
         case Resolved() as resolution:
-            yield from labelled("Today", resolution.revision, width)
+            yield from labelled("Resolves to", resolution.revision, width)
             if resolution.package:
                 yield from labelled("", plain(f"package {resolution.package}", QUIET), width)
             yield from labelled("", plain(on_screen(resolution.how), QUIET), width)
             if resolution.pinned:
                 yield from labelled("Pinned", redacted_source(resolution.pinned), width)
         case Unresolved():
-            yield from labelled("Today", "not known", width)
+            yield from labelled("Resolves to", "unknown", width)
         case None:
-            status = "being asked" if state.asking is not None else with_keys("not asked yet: ⟨ask modules⟩ asks")
-            yield from labelled("Today", status, width)
+            status = "querying…" if state.asking is not None else with_keys("not queried yet (press ⟨ask modules⟩)")
+            yield from labelled("Resolves to", status, width)
 
 
 def list_title(listing: ModuleListing | None) -> str:
-    return "Modules" if listing is None else f"Modules of {listing.path}"
+    return "Modules" if listing is None else f"Modules in {listing.path}"

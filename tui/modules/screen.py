@@ -64,7 +64,7 @@ class ModuleList(LineList[int]):
             self._drawn[key] = cached = (entry, width, Content("\n").join(rows))
         return cached[2]
 
-    def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - its text stands beside it
+    def tell(self, key: int, *, opened: bool) -> None:  # noqa: ARG002 - the details are always visible
         self.post_message(self.EntryChosen(key))
 
 
@@ -78,7 +78,7 @@ class ModulesScreen(SpeakingScreen):
     AUTO_FOCUS = "#module-list"
     BINDINGS: ClassVar[list[BindingType]] = [
         *MODULES_BINDINGS,
-        Binding("right,l", "app.focus_next", "Text", show=False, id="modules.text"),
+        Binding("right,l", "app.focus_next", "Details", show=False, id="modules.text"),
         Binding("left,h", "app.focus_previous", "Modules", show=False, id="modules.list"),
     ]
 
@@ -122,7 +122,7 @@ class ModulesScreen(SpeakingScreen):
             self.query_one("#module-summary", ProseView).show(lambda width: summary_line(now, width))
         self.query_one(ModuleList).show(now)
         detail = self.query_one("#module-detail", VerticalScroll)
-        detail.border_title = Content("What could not be read" if isinstance(now.entry, ReadingProblem) else "Call")
+        detail.border_title = Content("Read error" if isinstance(now.entry, ReadingProblem) else "Call")
         self.query_one("#module-detail ProseView", ProseView).show(lambda width: _detail(now, width))
         if before is None or before.selected != now.selected:
             detail.scroll_home(animate=False)
@@ -133,26 +133,30 @@ class ModulesScreen(SpeakingScreen):
     def why_not(self, action: str) -> str:
         state = self.state
         if state.placeholder is not None and action in {"diff", "accept", "accept_all", "pin", "pin_all"}:
-            return "no module call is on the screen"
+            return "no module calls are listed"
         match action:
             case "ask" if state.asking is not None:
-                return "the sources are being asked; ⟨modules back⟩ cancels it"
+                return "sources are being queried; press ⟨modules back⟩ to cancel"
             case "diff" if state.fetching:
-                return "the packages are being fetched; ⟨modules back⟩ cancels it"
+                return "packages are being downloaded; press ⟨modules back⟩ to cancel"
             case "diff":
                 moved = state.call is not None and accepted_of(state.call) is not None
-                return "" if moved else "nobody knows that its source means something else than what was accepted"
+                return "" if moved else "this module's source is not known to have changed since it was accepted"
             case "accept":
-                return "no call is selected" if state.call is None else why_not_accepted(state.call)
+                return "select a module call first" if state.call is None else why_not_accepted(state.call)
             case "accept_all":
-                reason = "nothing can be accepted together; what moved or changed is accepted call by call"
+                reason = "no modules can be accepted in bulk; accept moved or changed modules individually"
                 return "" if self._doable.acceptable else reason
             case "pin":
-                return "no call is selected" if state.call is None else why_not_pinned(state.call)
+                return "select a module call first" if state.call is None else why_not_pinned(state.call)
             case "pin_all":
-                return "" if self._doable.pinnable else "nothing can be pinned; ask first what the sources mean today"
+                return (
+                    ""
+                    if self._doable.pinnable
+                    else "no modules can be pinned; press ⟨ask modules⟩ to query their sources first"
+                )
             case "finding(1)" | "finding(-1)":
-                return "" if self._doable.objected else "nothing speaks against any call"
+                return "" if self._doable.objected else "no module call has findings"
         return ""
 
     @property
@@ -222,9 +226,9 @@ class ModulesScreen(SpeakingScreen):
 
         def cancel() -> None:
             self.lockwarden.module_work.cancel()
-            self.say(with_keys("cancelled; ⟨ask modules⟩ asks again") if is_querying else "cancelled")
+            self.say(with_keys("cancelled; press ⟨ask modules⟩ to retry") if is_querying else "cancelled")
 
-        self._once_confirmed("Cancel what is being asked?" if is_querying else "Cancel fetching the packages?", cancel)
+        self._once_confirmed("Cancel the running queries?" if is_querying else "Cancel the download?", cancel)
 
     @property
     def _busy(self) -> bool:
@@ -241,7 +245,7 @@ class ModulesScreen(SpeakingScreen):
     def action_close(self) -> None:
         """Close the screen, prompting before cancelling a long-running operation."""
         if self._busy:
-            self._once_confirmed("Leave, and cancel what is running?", self._close)
+            self._once_confirmed("Cancel the running operation and go back?", self._close)
         else:
             self._close()
 

@@ -159,7 +159,7 @@ def forms(counts: Form) -> tuple[Form, ...]:
 
 def unwritten_count(number: int) -> Form:
     """Return the count of unsaved decisions, or an empty tuple if there are none."""
-    label = f"{_plural('decision', number)} unwritten"
+    label = f"{_plural('decision', number)} unsaved"
     return (Count(kind=CountKind.UNWRITTEN, number=number, word=label, look=UNWRITTEN, opens="diff"),) if number else ()
 
 

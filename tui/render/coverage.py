@@ -25,12 +25,12 @@ STANDINGS: Final = {
     Installability.UNUSED: Look(DASH, Hue.QUIET),
 }
 _SAID: Final = {
-    Installability.FAILS: "would fail somewhere",
-    Installability.ANYTHING: "would take any package somewhere",
-    Installability.NEEDS_WRITING: "would have to add an h1 somewhere",
-    Installability.OPEN: "not known everywhere",
-    Installability.WORKS: "would work everywhere",
-    Installability.UNUSED: "installed from none of the sources",
+    Installability.FAILS: "with failing installs",
+    Installability.ANYTHING: "with unverified installs",
+    Installability.NEEDS_WRITING: "missing an h1 hash",
+    Installability.OPEN: "not fully checked",
+    Installability.WORKS: "fully covered",
+    Installability.UNUSED: "not installed from these sources",
 }
 _PLATFORM: Final = 16
 _NARROWEST: Final = 18
@@ -128,7 +128,7 @@ def _remedies(alike: list[Coverage], width: int) -> Iterator[Content]:
             by_action.setdefault(_identify_action(coverage.remedy), []).append(coverage)
     for group in by_action.values():
         has_variants = len({coverage.remedy for coverage in group}) > 1
-        suffix = "; likewise for the other platforms" if has_variants else ""
+        suffix = "; repeat for the other platforms" if has_variants else ""
         yield from advice(group[0].remedy + suffix, width)
 
 

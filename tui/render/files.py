@@ -124,7 +124,7 @@ def _changed(line: FileLine, room: int) -> Content:
 def _unwritten(line: FileLine, room: int) -> Content:
     if not line.unwritten:
         return Content("")
-    label = f"{UNWRITTEN.glyph} {line.unwritten} unwritten"
+    label = f"{UNWRITTEN.glyph} {line.unwritten} unsaved"
     return Content.styled(label if len(label) <= room else f"{UNWRITTEN.glyph} {line.unwritten}", UNWRITTEN.style)
 
 
@@ -148,7 +148,7 @@ def render_summary(summary: FilesSummary, width: int, *, chosen: str = "", chang
         text = f"{DRIFT.glyph} {summary.drifting:,} {verb}"
         parts.append(_clickable(text, DRIFT.style, {LISTS: DRIFTING}, chosen=chosen == DRIFTING))
     if summary.unwritten:
-        text = f"{UNWRITTEN.glyph} {counted(summary.unwritten, 'decision')} unwritten"
+        text = f"{UNWRITTEN.glyph} {counted(summary.unwritten, 'decision')} unsaved"
         parts.append(_clickable(text, UNWRITTEN.style, {DOES: "diff"}, chosen=False))
     return lines(*_wrapped(parts, width))
 
@@ -158,13 +158,13 @@ def _clickable(told: str, style: str, meta: dict[str, str], *, chosen: bool) -> 
 
 
 _WORDS: Final = {
-    Answer.UNREADABLE: "cannot be read",
-    Answer.FINDINGS: "with findings",
-    Answer.INCOMPLETE: "not all checked",
-    Answer.CHECKING: "still checking",
+    Answer.UNREADABLE: "unreadable",
+    Answer.FINDINGS: "failed",
+    Answer.INCOMPLETE: "incomplete",
+    Answer.CHECKING: "checking",
     Answer.READING: "reading",
-    Answer.EMPTY: "without a provider",
-    Answer.GOOD: "nothing to object to",
+    Answer.EMPTY: "without providers",
+    Answer.GOOD: "passed",
 }
 
 
@@ -186,7 +186,7 @@ def render_file(files: Files, width: int) -> Content:
     if session.placeholder is not None:
         return lines(*hanging(Content(""), path, width), render_placeholder(session.placeholder, width))
     if session.review is None:
-        return lines(*hanging(Content(""), path, width), Content("It has not been read yet"))
+        return lines(*hanging(Content(""), path, width), Content("Not read yet"))
     status = status_of(session, running=files.progress.running)
     status_label = Content.styled(status.label, f"bold {ANSWERS[status].style}".strip())
     counts = [
@@ -199,18 +199,18 @@ def render_file(files: Files, width: int) -> Content:
     drifts = files.drifts_of(session)
     duplicates = files.both_of(session)
     if duplicates:
-        rows += heading(f"Under both registries: {counted(len(duplicates), 'provider')}", width)
+        rows += heading(f"Locked from both registries: {counted(len(duplicates), 'provider')}", width)
     for duplicate in duplicates[:_MOST]:
         rows += sentence(DRIFT, both_head(duplicate), width)
         rows += [line for text in both_lines(duplicate) for line in hanging(Content("  "), plain(text, QUIET), width)]
     if len(duplicates) > _MOST:
-        rows.append(Content(f"… and {counted(len(duplicates) - _MOST, 'provider')} more"))
+        rows.append(Content(f"… and {counted(len(duplicates) - _MOST, 'more provider')}"))
     if drifts:
-        rows += heading(f"Locked differently elsewhere: {counted(len(drifts), 'provider')}", width)
+        rows += heading(f"Locked differently in other files: {counted(len(drifts), 'provider')}", width)
     for drift in drifts[:_MOST]:
         rows += render_drift(drift, session.review.lock_file.path, width)
     if len(drifts) > _MOST:
-        rows.append(Content(f"… and {counted(len(drifts) - _MOST, 'provider')} more"))
+        rows.append(Content(f"… and {counted(len(drifts) - _MOST, 'more provider')}"))
     return lines(*rows)
 
 
@@ -228,7 +228,7 @@ def render_drift(drift: Drift, path: str, width: int) -> Iterator[Content]:
     for variant in others[:_MOST]:
         yield from hanging(Content("  "), plain(_other_way(variant, current), QUIET), width)
     if len(others) > _MOST:
-        yield Content.styled(f"  and in {counted(len(others) - _MOST, 'other way')}", QUIET)
+        yield Content.styled(f"  and {counted(len(others) - _MOST, 'more variant')}", QUIET)
 
 
 def _other_way(form: DriftForm, here: DriftForm) -> str:

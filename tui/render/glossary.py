@@ -28,152 +28,158 @@ from lockwarden.tui.state.filters import EXAMPLES, MORE_EXAMPLES
 Words = tuple[tuple[str, str], ...]
 _Word = TypeVar("_Word", bound=StrEnum)
 COLUMNS: Final[Words] = (
-    ("Chg", "with a base: the hash came in with the change, or the change took it out"),
-    ("Platform", "whose package has the hash"),
-    ("Reg", "the origin registry lists the hash as its own"),
-    ("Loc", "it was computed here from a package that passed its source's checks"),
-    ("Signed by", "the IDs of the keys whose signature covers it"),
-    ("blank platform", "the hash is of the same package as the one above it"),
-    (UNKNOWN_PLATFORM, "as a platform: no package that was looked at, and no list that was read, has the hash"),
+    ("Chg", "whether the hash was added (in) or removed (out) since the base revision"),
+    ("Platform", "the platform of the package with this hash"),
+    ("Reg", "the origin registry lists this hash"),
+    ("Loc", "the hash was computed locally from a package that passed its source's checks"),
+    ("Signed by", "the IDs of the keys whose signatures cover the hash"),
+    ("blank platform", "the hash belongs to the same package as the row above"),
+    (
+        UNKNOWN_PLATFORM,
+        "in the Platform column: the hash matches none of the packages or checksum lists that were checked",
+    ),
     (
         NOT_A_PACKAGE,
-        "as a platform: the list of checksums has the hash for another file, such as a manifest; clients record it",
+        "in the Platform column: the checksum of another release file, such as a manifest, which `init` also records",
     ),
-    (DASH, "in a column: nothing; as a decision: there is nothing to decide"),
-    ("+1 after a name", "so many more platforms or keys; ⟨open⟩ shows all of them"),
-    ("▸ before a hash", "it is marked, and the next decision is for all that are"),
+    (DASH, "no value, or no decision needed"),
+    ("+1 after a name", "the number of additional platforms or keys; press ⟨open⟩ to see them"),
+    ("▸ before a hash", "the hash is marked; the next decision applies to all marked hashes"),
 )
 DECISIONS: Final[Mapping[Decision, str]] = MappingProxyType(
     {
         Decision.KEEP: "the hash stays in the lock file",
-        Decision.ADD: "it comes into the lock file when that is written",
-        Decision.DROP: "it goes out of the lock file when that is written",
-        Decision.UNDECIDED: "nobody has decided, and the lock file stays as it is",
+        Decision.ADD: "the hash will be added when you write the lock file",
+        Decision.DROP: "the hash will be removed when you write the lock file",
+        Decision.UNDECIDED: "no decision yet; the lock file is left unchanged",
     }
 )
 ANSWERS: Final[Mapping[Answer, str]] = MappingProxyType(
     {
-        Answer.UNREADABLE: "the lock file, or what it is held against, could not be read",
-        Answer.UNWRITTEN: "the lock file was reviewed and could not be written",
-        Answer.FINDINGS: "something speaks against committing the lock file as it is",
-        Answer.INCOMPLETE: "nothing speaks against it, and something could not be checked",
-        Answer.CHECKING: "results are still coming in, and nothing speaks against it so far",
+        Answer.UNREADABLE: "the lock file, policy, approvals or base revision could not be read",
+        Answer.UNWRITTEN: "the lock file was reviewed but could not be written",
+        Answer.FINDINGS: "the lock file has findings to resolve before you commit it",
+        Answer.INCOMPLETE: "no findings, but some checks could not be completed",
+        Answer.CHECKING: "the audit is still running, with no findings so far",
         Answer.READING: "the lock file is being read",
         Answer.EMPTY: "there is nothing to review",
-        Answer.GOOD: "everything was checked, and nothing speaks against it",
+        Answer.GOOD: "all checks completed with no findings",
     }
 )
 OUTCOMES: Final[Mapping[Outcome, str]] = MappingProxyType(
     {
-        Outcome.ANSWERED: "the source said what it has",
-        Outcome.NOT_THERE: "the source answered that it does not have the version, or not for the platform",
-        Outcome.NO_ANSWER: "the source was asked, and its answer could not be had or used",
-        Outcome.NOT_ASKED: "nobody asked it, such as offline; that is no answer and proves nothing",
+        Outcome.ANSWERED: "the source responded with its data",
+        Outcome.NOT_THERE: "the source reported that it does not have this version or platform",
+        Outcome.NO_ANSWER: "the request failed or the response was unusable",
+        Outcome.NOT_ASKED: "the source was not queried, for example in offline mode; this proves nothing",
     }
 )
 SOURCES: Final[Mapping[SourceKind, str]] = MappingProxyType(
     {
         SourceKind.DIRECT: "each provider's origin registry, the host in its address",
-        SourceKind.NETWORK_MIRROR: "a server that gives out copies of packages; it vouches for nothing unless trusted",
-        SourceKind.FILESYSTEM_MIRROR: "a folder of packages, in the clients' layout",
-        SourceKind.PLUGIN_CACHE: "the folder in which a client keeps unpacked providers",
-        SourceKind.INSTALLED: "what a client has installed beside a configuration",
-        SourceKind.OCI_MIRROR: "a registry of container images that gives out packages of providers",
+        SourceKind.NETWORK_MIRROR: (
+            "a server with copies of provider packages; it replaces the origin's authority only if your policy "
+            "trusts it"
+        ),
+        SourceKind.FILESYSTEM_MIRROR: "a directory of provider packages in Terraform's mirror layout",
+        SourceKind.PLUGIN_CACHE: "the directory where Terraform or OpenTofu caches unpacked providers",
+        SourceKind.INSTALLED: "the providers that `init` installed for a configuration",
+        SourceKind.OCI_MIRROR: "a container registry that serves provider packages",
     }
 )
 SUMMARIES: Final[Mapping[Summary, str]] = MappingProxyType(
     {
-        Summary.SIGNED: "as a client would say: some hash is covered by a signature that counts",
-        Summary.SIGNING_SKIPPED: "as a client would say: the registry offers no key, so that nothing is signed",
-        Summary.VERIFIED_CHECKSUM: "as a client would say: the package matches a checksum that nobody signed",
-        Summary.UNAUTHENTICATED: "as a client would say: nothing vouches for the package",
+        Summary.SIGNED: "`init` result: at least one hash has an accepted signature",
+        Summary.SIGNING_SKIPPED: "`init` result: the registry publishes no key, so no signature was checked",
+        Summary.VERIFIED_CHECKSUM: "`init` result: the package matches an unsigned checksum",
+        Summary.UNAUTHENTICATED: "`init` result: no checksum or signature authenticates the package",
     }
 )
 SIGNATURES: Final[Mapping[SignatureState, str]] = MappingProxyType(
     {
-        SignatureState.GOOD: "the key made this signature over this document",
-        SignatureState.EXPIRED_KEY: "the signature is right, and the key has expired since, or begins in the future",
-        SignatureState.EXPIRED_SIGNATURE: "the signature is right, and its own time is over or has not come",
-        SignatureState.REVOKED: "the signature is right, and its key, subkey or every user ID was revoked",
-        SignatureState.BAD: "the key is there and did not sign this document",
-        SignatureState.UNKNOWN_ISSUER: "no offered key made the signature, or the one that did may not sign",
-        SignatureState.UNDECODABLE_KEY: "what was offered as a key is none that can be read",
-        SignatureState.UNDECODABLE_SIGNATURE: "what was offered as a signature is none that can be read",
+        SignatureState.GOOD: "the key signed this document",
+        SignatureState.EXPIRED_KEY: "the signature matches, but the key has expired or is not yet valid",
+        SignatureState.EXPIRED_SIGNATURE: "the signature matches, but has expired or is not yet valid",
+        SignatureState.REVOKED: "the signature matches, but its key, its subkey or all user IDs were revoked",
+        SignatureState.BAD: "the key is available, but the signature does not match the document",
+        SignatureState.UNKNOWN_ISSUER: "no published key made the signature, or the key is not allowed to sign",
+        SignatureState.UNDECODABLE_KEY: "the published key could not be parsed",
+        SignatureState.UNDECODABLE_SIGNATURE: "the published signature could not be parsed",
     }
 )
 KEYS: Final[Mapping[KeyState, str]] = MappingProxyType(
     {
-        KeyState.VALID: "of a key: it is in force today",
-        KeyState.EXPIRED: "of a key: its time is over, or has not come",
-        KeyState.REVOKED: "of a key: its owner has withdrawn it",
+        KeyState.VALID: "the key is currently valid",
+        KeyState.EXPIRED: "the key has expired or is not yet valid",
+        KeyState.REVOKED: "the key was revoked by its owner",
     }
 )
 COVERAGE: Final[Mapping[Installability, str]] = MappingProxyType(
     {
-        Installability.FAILS: "init fails, or nothing can run after it",
-        Installability.ANYTHING: "init succeeds with whatever the source gives out: nothing is compared",
-        Installability.NEEDS_WRITING: "init succeeds, and nothing can run unless it may add an h1 to the lock file",
-        Installability.OPEN: "the package was not looked at, or could not be",
-        Installability.WORKS: "init succeeds, and so does what runs after it",
-        Installability.UNUSED: "a cache that the client passes over, which harms nobody",
+        Installability.FAILS: "`init` or later commands fail",
+        Installability.ANYTHING: "`init` accepts any package from the source without verifying it",
+        Installability.NEEDS_WRITING: "`init` succeeds, but later commands fail unless it can add an h1 hash to the lock file",
+        Installability.OPEN: "the package was not checked",
+        Installability.WORKS: "`init` and later commands succeed",
+        Installability.UNUSED: "`init` skips this cache, which is harmless",
     }
 )
 PINNING: Final[Mapping[Pinning, str]] = MappingProxyType(
     {
-        Pinning.IMMUTABLE: "of a module's source: it names its content by a digest or a commit",
-        Pinning.NAMED: "of a module's source: it names a release, and whoever holds the name can move it",
-        Pinning.FLOATING: "of a module's source: it means the newest there is, or whatever lies there",
-        Pinning.LOCAL: "of a module's source: a folder of the same package",
-        Pinning.UNKNOWN: "of a module's source: its value cannot be known without running the configuration",
-        Pinning.REFUSED: "of a module's source: the client does not install it",
+        Pinning.IMMUTABLE: "the module source is pinned to a digest or commit",
+        Pinning.NAMED: "the module source refers to a version or tag, which its owner can move",
+        Pinning.FLOATING: "the module source resolves to the latest content, which can change at any time",
+        Pinning.LOCAL: "the module source is a directory in the same package",
+        Pinning.UNKNOWN: "the module source cannot be determined without evaluating the configuration",
+        Pinning.REFUSED: "`init` rejects the module source",
     }
 )
 INSTALLED: Final[Mapping[InstalledState, str]] = MappingProxyType(
     {
-        InstalledState.INSTALLED: "a client has the module here",
-        InstalledState.NOT_INSTALLED: "no client has installed the module here, as far as is written down",
-        InstalledState.MISSING: "it is written down as installed, and its folder is not there",
-        InstalledState.OTHER_SOURCE: "what lies there was asked for by another address than the call has now",
+        InstalledState.INSTALLED: "the module is installed locally",
+        InstalledState.NOT_INSTALLED: "the module is not recorded as installed",
+        InstalledState.MISSING: "the module is recorded as installed, but its directory is missing",
+        InstalledState.OTHER_SOURCE: "the module was installed from a different source than the call now specifies",
     }
 )
 AUDIT: Final[Words] = (
-    ("waiting", "the provider's audit has not begun, or its results have not come yet"),
-    ("asking …", "the source has been asked and has not answered yet"),
-    ("packages looked at", "downloaded or found in the cache, hashed, and read member by member"),
-    ("3/5 platforms hashed", "of so many of the release's platforms the package was looked at"),
-    ("retries", "requests that failed in a way that may pass, and were or will be sent again"),
-    ("cancelled, failed", "the audit ended early; what is known stays, and ⟨ask again⟩ asks again"),
-    ("changed on disk", "the lock file is no longer what was read: ⟨ask again⟩ reads it again, and decisions stay"),
-    ("trusted", "a rule of the policy names the key or the mirror for the provider"),
-    ("not trusted", "the policy names other keys for the provider, so that this one is an alarm"),
-    ("held against", "the policy, the approvals and the base by which the lock file is judged"),
+    ("waiting", "the provider has no audit results yet"),
+    ("querying …", "waiting for the source to respond"),
+    ("packages inspected", "packages downloaded or read from the cache, hashed and inspected file by file"),
+    ("3/5 platforms hashed", "how many of the release's platform packages were hashed"),
+    ("retries", "requests that were or will be repeated after a temporary failure"),
+    ("cancelled, failed", "the audit ended early with partial results; press ⟨ask again⟩ to re-run it"),
+    ("changed on disk", "the lock file was modified; press ⟨ask again⟩ to reload it and keep your decisions"),
+    ("trusted", "the policy lists this key or mirror for the provider"),
+    ("not trusted", "the policy pins different keys for the provider, so a signature by this key is an error"),
+    ("checked against", "the policy, approvals and base revision used to evaluate the lock file"),
 )
 SIGNS: Final[Words] = (
-    ("✓", "good: it vouches, works, answered, or is in force"),
-    ("✗", "bad: it speaks against committing"),
-    ("▲", "a warning, or a change to look at"),
-    ("!", "something to look at that is neither good nor bad"),
-    ("?", "open: not asked, not answered, or not looked at"),
-    ("+", "would come in"),
+    ("✓", "confirmed, valid or successful"),
+    ("✗", "a finding to resolve before you commit"),
+    ("▲", "a warning, or a change to review"),
+    ("!", "needs attention, but is not a failure"),
+    ("?", "not checked, or no response"),
+    ("+", "would be added"),
     (REMOVED.glyph, "was removed"),
-    ("·", "a note, or something that nobody has to decide"),
-    ("●", "decisions that are not in the lock file yet"),
+    ("·", "a note; no decision needed"),
+    ("●", "unsaved decisions"),
     ("…", "still waiting"),
-    ("→", "what to do about it"),
+    ("→", "suggested next step"),
 )
 
 
 def sections() -> Iterator[tuple[str, Words]]:
     """Yield each section's title and definitions. Verdicts are excluded because they are styled separately."""
     yield "Columns", _with_keys(COLUMNS)
-    yield "Filter", (("/", f"{EXAMPLES}, {MORE_EXAMPLES}; words of different kinds must all hold, ! turns one round"),)
-    yield "Signs", SIGNS
+    yield "Filter", (("/", f"{EXAMPLES}, {MORE_EXAMPLES}; different fields must all match, and ! negates a term"),)
+    yield "Symbols", SIGNS
     yield "Decisions", _words(DECISIONS)
-    yield "What the review comes to", _words(ANSWERS)
-    yield "What sources are and say", (*_words(SOURCES), *_words(OUTCOMES))
-    yield "The audit", _with_keys(AUDIT)
+    yield "Review status", _words(ANSWERS)
+    yield "Sources", (*_words(SOURCES), *_words(OUTCOMES))
+    yield "Audit", _with_keys(AUDIT)
     yield "Signatures and keys", (*_words(SUMMARIES), *_words(SIGNATURES), *_words(KEYS))
-    yield "Where a client would install", _words(COVERAGE)
+    yield "Platform coverage", _words(COVERAGE)
     yield "Modules", (*_words(PINNING), *_words(INSTALLED))
     for subject, table in SUBJECTS.items():
         yield f"Problems: {subject}", tuple((description.name, description.sense) for description in table.values())

@@ -9,94 +9,86 @@ from lockwarden.core.values.hints import Action
 
 TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_MOVED_MODULE: (
-        "find out who moved it and why; ⟨module diff⟩ shows what is new, ⟨accept module⟩ accepts it as it is today"
+        "find out why the source moved; press ⟨module diff⟩ to see the changes and ⟨accept module⟩ to accept them"
     ),
-    Action.ADD_OCI_SOURCE: "name the repository yourself with ⟨sources⟩: oci://REGISTRY/REPOSITORY",
-    Action.ADD_SOURCE: "⟨sources⟩ shows the sources; add one there, such as direct, to check it",
+    Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the repository as oci://REGISTRY/REPOSITORY",
+    Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct`",
     Action.ALLOW_HTTP: (
-        "only https is used; plain http needs a loopback address, or a host that the review was allowed it for when"
-        " it began"
+        "use HTTPS, or restart with `--insecure-http`; by default plain HTTP is allowed only for loopback addresses"
     ),
-    Action.ALLOW_TOKEN_HOST: "if {host} is to see them, let the review begin with {host} as a token host",
-    Action.APPROVE_AND_SIGN: "record approvals of the hashes, and have them signed: the command approve-sign",
+    Action.ALLOW_TOKEN_HOST: "to send the credentials to {host}, restart with `--token-host {host}`",
+    Action.APPROVE_AND_SIGN: "approve the hashes, then sign the approvals with `lockwarden approve-sign`",
     Action.CHECK_OTHER_CLIENT: (
-        "it says whose rules judge signatures and what entries of registry.terraform.io/hashicorp stand for; where "
-        "{client_name} installs from now on, review it as {client} does as well: begin the review anew with that "
-        "client"
+        "the client determines the signature rules and how registry.terraform.io/hashicorp addresses "
+        "resolve. If you now use {client_name}, restart with `--client {client}` and review again"
     ),
-    Action.CHECK_PLATFORM: "⟨sources⟩ looks at {platform}, too",
-    Action.CHECK_REQUIRED_PLATFORM: "look at that platform, too: add {platform} with ⟨sources⟩",
+    Action.CHECK_PLATFORM: "press ⟨sources⟩ to check {platform} too",
+    Action.CHECK_REQUIRED_PLATFORM: "press ⟨sources⟩ and add the platform {platform}",
     Action.DIFF_MODULE: (
-        "find out who moved it and why, and read what is new with ⟨module diff⟩; whoever may merge it past the "
-        "check accepts it"
+        "find out why the source moved and press ⟨module diff⟩ to see the changes. Accepting them requires "
+        "a maintainer who can override this check"
     ),
-    Action.FREE_CACHE_SPACE: (
-        "make room on its disk (XDG_CACHE_HOME names the folder), or let the review begin without it"
-    ),
-    Action.GO_ONLINE: "begin the review anew with the network",
+    Action.FREE_CACHE_SPACE: ("free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`"),
+    Action.GO_ONLINE: "restart without `--offline`",
     Action.INSPECT_MIRROR_PACKAGE: (
-        "look at the package of {platform} with ⟨sources⟩, and ask who runs the mirror why it differs"
+        "press ⟨sources⟩ to check the {platform} package, and ask the mirror's operator about the mismatch"
     ),
-    Action.INSPECT_SIGNATURES: "see which signatures were found and why they do not count: ⟨keys⟩",
-    Action.INSTALL_AND_LOCK_MODULE: "install the module, and accept it with ⟨accept module⟩",
-    Action.LIST_MODULES: "⟨modules⟩ lists them with their names",
-    Action.LOCK_HASHES: "⟨accept⟩ accepts what the sources can vouch for, ⟨write⟩ writes it",
+    Action.INSPECT_SIGNATURES: "press ⟨keys⟩ to see the signatures and why they were not accepted",
+    Action.INSTALL_AND_LOCK_MODULE: "install the module, then press ⟨accept module⟩ to accept it",
+    Action.LIST_MODULES: "press ⟨modules⟩ to list the module calls",
+    Action.LOCK_HASHES: "press ⟨accept⟩ to accept the suggested hashes and ⟨write⟩ to write them",
     Action.LOCK_LOST_PLATFORM: (
-        "no h1 of {platform} is locked any more; ⟨sources⟩ looks at {platform}, ⟨accept⟩ accepts what is suggested,"
-        " ⟨write⟩ writes it"
+        "{platform} no longer has an h1 hash; press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept its "
+        "hashes and ⟨write⟩ to write them"
     ),
-    Action.LOCK_MODULE: "when you have looked at it, ⟨accept module⟩ adds one",
-    Action.LOCK_MODULE_REVISION: "lock it where its source answers: ⟨accept module⟩ writes down what it means",
-    Action.LOCK_MOVED_PROVIDER: "add its hashes: ⟨accept⟩ accepts what is suggested, ⟨write⟩ writes it",
-    Action.LOCK_PLATFORM: "⟨sources⟩ looks at {platform}, ⟨accept⟩ accepts what is suggested, ⟨write⟩ writes it",
-    Action.LOCK_PLATFORMS: "⟨sources⟩ names platforms, ⟨accept⟩ accepts what is suggested, ⟨write⟩ writes it",
+    Action.LOCK_MODULE: "review the module, then press ⟨accept module⟩ to lock it",
+    Action.LOCK_MODULE_REVISION: "once the source is reachable, press ⟨accept module⟩ to record the module's revision",
+    Action.LOCK_MOVED_PROVIDER: "press ⟨accept⟩ to accept the provider's hashes and ⟨write⟩ to write them",
+    Action.LOCK_PLATFORM: "press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept its hashes and ⟨write⟩ to write them",
+    Action.LOCK_PLATFORMS: "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write them",
     Action.LOCK_REMOVED_PLATFORMS: (
-        "if those platforms are still in use, add them: ⟨sources⟩ names them, ⟨accept⟩ accepts what is suggested, "
-        "⟨write⟩ writes it"
+        "if you still use these platforms, press ⟨sources⟩ to add them, ⟨accept⟩ to accept their hashes and "
+        "⟨write⟩ to write the lock file"
     ),
     Action.LOCK_SWAPPED_PLATFORMS: (
-        "a lock file that is made on another platform swaps them; where both platforms are in use, add them: "
-        "⟨sources⟩ names them, ⟨accept⟩ accepts what is suggested, ⟨write⟩ writes it"
+        "this happens when the lock file is regenerated on another platform. If you use both, press "
+        "⟨sources⟩ to add them, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write the lock file"
     ),
-    Action.MOVE_CACHE: "set XDG_CACHE_HOME to a folder that you may write to, or let the review begin without it",
-    Action.MOVE_CONFIG_OUTSIDE: "with a base, keep what configures the check outside of the working tree",
-    Action.MOVE_FILE_OUTSIDE: "with a base, keep it outside of the working tree",
-    Action.QUERY_MODULES: "nobody asked what its source means today; ⟨ask modules⟩ asks",
-    Action.QUERY_MODULE_ONLINE: "begin the review anew with the network to have its source asked",
-    Action.QUERY_ONLINE: "begin the review anew with the network to have it asked",
-    Action.RAISE_TIMEOUT: "give it more time where the review begins, or ask again with ⟨ask again⟩",
+    Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
+    Action.MOVE_CONFIG_OUTSIDE: "to compare with a base revision, move this configuration outside the working tree",
+    Action.MOVE_FILE_OUTSIDE: "to compare with a base revision, move it outside the working tree",
+    Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨ask modules⟩ to query it",
+    Action.QUERY_MODULE_ONLINE: "restart without `--offline` to query the module's source",
+    Action.QUERY_ONLINE: "restart without `--offline` to query the source",
+    Action.RAISE_TIMEOUT: "press ⟨ask again⟩ to retry, or restart with a longer `--timeout`",
     Action.RAISE_TIMEOUT_OR_INVESTIGATE: (
-        "what is missing stays unchecked; give it more time where the review begins, or ask again with ⟨ask again⟩,"
-        " or look why a source is slow"
+        "the remaining hashes are unchecked; press ⟨ask again⟩ to retry, restart with a longer `--timeout`, "
+        "or find out why the source is slow"
     ),
-    Action.REDUCE_JOBS: (
-        "the server limits how often it is asked: try again after a while, or let the review begin with fewer "
-        "packages at the same time"
-    ),
+    Action.REDUCE_JOBS: ("the server is rate limiting requests; try again later, or restart with a lower `--jobs`"),
     Action.REGENERATE_HASHES: (
-        "drop those hashes one by one with ⟨decide⟩; ⟨accept⟩ accepts what is suggested, ⟨write⟩ writes it"
+        "press ⟨decide⟩ on each of these hashes to drop it, then ⟨accept⟩ to accept the suggested hashes "
+        "and ⟨write⟩ to write them"
     ),
-    Action.REINSTALL_MODULE: "install the module anew, accept it with ⟨accept module⟩, and look at what differs",
-    Action.RELOCK_MODULE: "⟨accept module⟩ accepts it as it is today",
-    Action.REPAIR_MODULE_LOCK: "remove the block, and accept the call with ⟨accept module⟩",
+    Action.REINSTALL_MODULE: "reinstall the module, press ⟨accept module⟩ to accept it and review the diff",
+    Action.RELOCK_MODULE: "press ⟨accept module⟩ to accept the module in its current state",
+    Action.REPAIR_MODULE_LOCK: "remove the block, then press ⟨accept module⟩ to accept the module call",
     Action.REPLACE_HASHES: (
-        "put the right hashes in their place: ⟨accept⟩ accepts what the sources can vouch for, ⟨write⟩ writes it"
+        "replace these hashes: press ⟨accept⟩ to accept the suggested ones and ⟨write⟩ to write them"
     ),
-    Action.RESOLVE_CONFLICT: "⟨resolve⟩ shows what each side locks, and writes what is confirmed of it",
-    Action.RESTART_WRITABLE: "begin the review anew as one that may write",
+    Action.RESOLVE_CONFLICT: "press ⟨resolve⟩ to compare both sides and resolve the conflict",
+    Action.RESTART_WRITABLE: "restart without `--read-only`, or restart `lockwarden serve` with `--write`",
     Action.REVIEW_AND_LOCK: (
-        "review the package and add {hashes}: ⟨sources⟩ looks at {platform}, ⟨accept⟩ accepts what is suggested, "
-        "⟨write⟩ writes it"
+        "review the package, then add {hashes}: press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept and "
+        "⟨write⟩ to write"
     ),
-    Action.SEARCH_RECURSIVELY: (
-        "there is one below, {path}: begin the review anew with all folders below, or {alternative}"
-    ),
-    Action.SELECT_POLICY: "take it over with chown, or let the review begin with that policy",
-    Action.SHOW_FINGERPRINT: "write the full fingerprint; ⟨keys⟩ shows it",
-    Action.SIGN_APPROVALS: "the command approve-sign",
+    Action.SEARCH_RECURSIVELY: ("found {path} in a subdirectory; restart with `--recursive`, or {alternative}"),
+    Action.SELECT_POLICY: "take ownership of the file with `chown`, or restart with `--policy` to select it",
+    Action.SHOW_FINGERPRINT: "use the full fingerprint; press ⟨keys⟩ to see it",
+    Action.SIGN_APPROVALS: "`lockwarden approve-sign`",
     Action.TRUST_EVIDENCE_SIGNER: (
-        "have its maker sign it, and begin the review anew with their key as one of evidence; or pin the providers'"
-        " keys in the policy"
+        "ask the bundle's author to sign it and restart with `--evidence-signers`, or pin the providers' "
+        "keys in the policy"
     ),
-    Action.UNSET_VARIABLE: "unset {name} for this command, or choose another base with ⟨base⟩",
+    Action.UNSET_VARIABLE: "unset {name} for this command, or press ⟨base⟩ to choose another base revision",
 }

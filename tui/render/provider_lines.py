@@ -40,7 +40,7 @@ def describe_findings(provider: ProviderReview, sides: Sequence[BaseSide] = (), 
 
     Parts that do not fit are replaced with an ellipsis. The first part is always included.
     """
-    parts = list(_parts(provider, sides)) or ["no hash"]
+    parts = list(_parts(provider, sides)) or ["no hashes"]
     if not width:
         return ", ".join(parts)
     text = parts[0]

@@ -57,10 +57,10 @@ class Remark(Struct, frozen=True, kw_only=True):
 def about_the_file(review: Review) -> tuple[Remark, ...]:
     """Return file-level problems and warnings, removed providers and the review context."""
     removed = (
-        Remark(look=REMOVED, text=f"{provider_name(entry.address)} {entry.version} is not locked any more")
+        Remark(look=REMOVED, text=f"{provider_name(entry.address)} {entry.version} was removed from the lock file")
         for entry in review.removed
     )
-    context_note = Remark(look=SEVERITIES[Severity.NOTE], text=f"held against: {standards_line(review.standards)}")
+    context_note = Remark(look=SEVERITIES[Severity.NOTE], text=f"checked against: {standards_line(review.standards)}")
     return (*_remarks([*review.problems, *review.lock_file.warnings]), *removed, context_note)
 
 
@@ -99,7 +99,7 @@ def chains(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
     """Render the steps from each OCI registry to the package."""
     for result, chain in chains_to(audit, row.hash):
         yield from sentence(
-            TONES[Tone.NOTE], f"{result.source.id} leads to the {chain.platform} package in these steps", width
+            TONES[Tone.NOTE], f"{result.source.id} resolves the {chain.platform} package as follows", width
         )
         steps = tuple(f"{name} {value}" for name, value in steps_of(result, chain))
         yield from evidence(steps, width, whole=False)
@@ -159,7 +159,7 @@ def problems(provider: ProviderReview, width: int) -> Iterator[Content]:
 def sources(provider: ProviderReview, width: int) -> Iterator[Content]:
     for result in () if provider.audit is None else provider.audit.source_answers:
         indicator, label = of_answer(provider, result)
-        text = ": ".join(part for part in (result.source.id, label or "answered", result.detail) if part)
+        text = ": ".join(part for part in (result.source.id, label or "responded", result.detail) if part)
         yield from sentence(indicator, text, width)
 
 
@@ -186,7 +186,7 @@ def keys_offered(audit: Audit) -> Iterator[tuple[KeySeen, str]]:
                     states.setdefault(evaluation.fingerprint, []).append(text)
     by_fingerprint = {key.fingerprint: key for result in audit.source_answers for key in result.keys}
     for fingerprint, key in by_fingerprint.items():
-        signed = dict.fromkeys(states.get(fingerprint, ["offered, signed nothing here"]))
+        signed = dict.fromkeys(states.get(fingerprint, ["published, but did not sign this release"]))
         yield key, ", ".join([f"{key.state.label} key", *signed])
 
 

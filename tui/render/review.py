@@ -38,9 +38,7 @@ def subtitle(marked: int, shown: int, total: int) -> str:
     return f"{shown} of {total} shown" if shown != total else ""
 
 
-STALE = (
-    "The lock file on disk is no longer what was read: ⟨ask again⟩ reads it again, and decisions stay where they fit"
-)
+STALE = "The lock file changed on disk. Press ⟨ask again⟩ to reload it; decisions that still apply are kept"
 
 
 def banner(now: Session) -> Content:
@@ -54,13 +52,13 @@ def _banner(now: Session) -> Content:
     if now.failure is not None:
         return lines(plain(f"✗ The audit failed: {on_screen(now.failure.message)}", "$text-error"), plain(_again(now)))
     if now.progress.phase is Phase.CANCELLED:
-        return plain(with_keys("! The audit was cancelled; what is known stays. ⟨ask again⟩ asks again"))
+        return plain(with_keys("! The audit was cancelled, so results are partial. Press ⟨ask again⟩ to re-run it"))
     if now.review is None:
         return Content("")
     notes = above_all(now.review)
     if not notes:
         return Content("")
-    suffix = f" (and {len(notes) - 1} more, i tells all)" if len(notes) > 1 else ""
+    suffix = f" (and {len(notes) - 1} more, press i to see all)" if len(notes) > 1 else ""
     first = plain(f"{notes[0].look.glyph} {on_screen(notes[0].text)}{suffix}", notes[0].look.style)
     return (
         lines(first, plain(f"  {on_screen(notes[0].hint)}", "$text-muted"))
@@ -78,7 +76,7 @@ def against(now: Session) -> str:
 
 def _again(now: Session) -> str:
     hint = "" if now.failure is None else now.failure.hint
-    retry = with_keys("⟨ask again⟩ asks again")
+    retry = with_keys("press ⟨ask again⟩ to retry")
     return f"  {on_screen(hint)}; {retry}" if hint else f"  {retry}"
 
 

@@ -17,8 +17,8 @@ from lockwarden.tui.render.styles import SEVERITIES
 
 _SEVERITIES: Final = {Consequence.NOT_AUDITED: Severity.WARNING, Consequence.SIGNED_OTHERWISE: Severity.NOTE}
 """All other consequences are errors."""
-OF_DECISIONS: Final = "go back, and take decisions back with ⟨undo⟩, unless this is what you want"
-OF_A_STEP_BACK: Final = "leave the file as it is, unless this is what you want"
+OF_DECISIONS: Final = "if you did not intend this, go back and press ⟨undo⟩ to undo"
+OF_A_STEP_BACK: Final = "if you did not intend this, cancel to leave the file unchanged"
 _FIRST = 6
 """Warnings about removed protection are sorted first, so they appear above the diff."""
 
@@ -29,9 +29,11 @@ def warning_lines(warnings: Sequence[WriteWarning], width: int, *, instead: str 
         indicator = SEVERITIES[_SEVERITIES.get(warning.consequence, Severity.ERROR)]
         yield from sentence(indicator, f"{provider_name(warning.provider)}: {warning.text}", width)
     if len(warnings) > _FIRST:
-        yield Content(f"  and {counted(len(warnings) - _FIRST, 'warning')} more, named below the difference")
+        yield Content(f"  and {counted(len(warnings) - _FIRST, 'more warning')} below the diff")
     if any(warning.consequence is Consequence.SIGNED_OTHERWISE for warning in warnings):
-        yield from advice("compare the key with what its owner publishes, by another way than the registry", width)
+        yield from advice(
+            "verify the key's fingerprint with its owner through a channel other than the registry", width
+        )
     if any(warning.consequence is not Consequence.SIGNED_OTHERWISE for warning in warnings):
         yield from advice(with_keys(instead), width)
 

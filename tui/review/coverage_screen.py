@@ -37,7 +37,9 @@ class CoverageScreen(Screen[None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "scroll(1)", "Down", show=False, id="coverage.down"),
         Binding("k", "scroll(-1)", "Up", show=False, id="coverage.up"),
-        Binding("question_mark,f1", "help", "Help", id="coverage.help", tooltip="Show all keys"),
+        Binding(
+            "question_mark,f1", "help", "Help", id="coverage.help", tooltip="Show keyboard shortcuts and the glossary"
+        ),
         Binding("escape,q,c", "close", "Back", id="coverage.close", tooltip="Go back to the review"),
     ]
 
@@ -53,7 +55,7 @@ class CoverageScreen(Screen[None]):
         yield KeyLine()
 
     def on_mount(self) -> None:
-        self.query_one("#coverage").border_title = plain("Would a client install with this lock file?")
+        self.query_one("#coverage").border_title = plain("Would `init` succeed with this lock file?")
         self.watch(self.app, "session", self._draw)
 
     def _draw(self) -> None:
@@ -66,7 +68,7 @@ class CoverageScreen(Screen[None]):
         matrices = [(provider, self._matrix(review, provider)) for provider in providers]
         pending = decisions_of(app_of(self).session)
         self.query_one("#coverage").border_subtitle = plain(
-            f"as with {counted(pending, 'decision')} unwritten" if pending else ""
+            f"including {counted(pending, 'unsaved decision')}" if pending else ""
         )
         self.query_one(ProseView).show(lambda width: lines(*_render(matrices, width)))
 
@@ -96,6 +98,6 @@ def _render(found: list[tuple[ProviderReview, CoverageMatrix | None]], width: in
     for provider, matrix in found:
         yield from heading(f"{provider_name(provider.address)} {provider.entry.version}", width)
         if matrix is None:
-            yield plain("… its audit has not ended yet", QUIET)
+            yield plain("… not audited yet", QUIET)
         else:
             yield from render_matrix(matrix, width)

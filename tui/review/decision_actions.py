@@ -60,12 +60,12 @@ class Deciding:
 
     def redo(self, review: Review) -> None:
         after = review.decisions.redo()
-        self.follow(after, f"done again: {step_in_words(review.decisions, after, review)}")
+        self.follow(after, f"redone: {step_in_words(review.decisions, after, review)}")
 
     def follow(self, decisions: Decisions, summary: str) -> None:
         """Apply decisions to every file with the same entry and show a summary."""
         other_file_count = self._app.decide(decisions)
-        propagation = f"also in {counted(other_file_count, 'file')}" if other_file_count else ""
+        propagation = f"also applied to {counted(other_file_count, 'other file')}" if other_file_count else ""
         if message := "; ".join(part for part in (summary, propagation) if part):
             self._app.say(message)
 

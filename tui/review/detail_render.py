@@ -51,7 +51,7 @@ from lockwarden.tui.render.styles import OUTCOMES, SEVERITIES, WAITING, of_row
 from lockwarden.tui.render.text import lines, plain, spaced
 from lockwarden.tui.state.progress import ProviderProgress
 
-_UNKNOWN: Final = "not known"
+_UNKNOWN: Final = "unknown"
 
 
 def hash_detail(
@@ -76,13 +76,13 @@ def _hash_detail(
     kept: Sequence[Rerelease],
 ) -> Iterator[Content]:
     indicator, label = of_row(row, waiting=provider.waiting)
-    label = label if provider.waiting or label == row.verdict else f"{row.verdict}, {label} on record"
+    label = label if provider.waiting or label == row.verdict else f"{row.verdict}, {label}"
     yield from labelled("hash", plain(row.hash.text, "bold"), width)
     yield from labelled("verdict", plain(f"{indicator.glyph} {label}", indicator.style), width)
     yield from labelled("decision", str(decision), width)
     yield from labelled("lock file", place_of(row), width)
     yield from labelled("platforms", row.label or "not known yet", width)
-    yield from heading("Why", width)
+    yield from heading("Reasons", width)
     yield from reasons(row, width, whole=True)
     yield from _kept(kept, width)
     yield from _disposition(row, width)
@@ -98,7 +98,7 @@ def _hash_detail(
 
 def _kept(found: Sequence[Rerelease], width: int) -> Iterator[Content]:
     if found:
-        yield from heading("What earlier runs kept of its package", width)
+        yield from heading("Package cached by earlier runs", width)
     for rerelease in found:
         yield from hanging(Content(""), plain(f"{rerelease.address} {rerelease.version}"), width)
         for line, severity in describe_rerelease(rerelease):
@@ -111,11 +111,13 @@ def _disposition(row: HashRow, width: int) -> Iterator[Content]:
     disposition = row.disposition
     signers = [fingerprint_groups(fingerprint) for fingerprint in sorted(disposition.signed_by_fingerprints)]
     signers += [f"{signer.name} ({signer.scheme})" for signer in sorted(disposition.signed_otherwise_by)]
-    yield from heading("Disposition", width)
+    yield from heading("Verification", width)
     unchecked = row.verdict is Verdict.UNCHECKED
-    yield from labelled("signed by", ", ".join(signers) or (_UNKNOWN if unchecked else "nobody that counts"), width)
+    yield from labelled(
+        "signed by", ", ".join(signers) or (_UNKNOWN if unchecked else "no accepted signature on this hash"), width
+    )
     reported = disposition.reported_by_registry
-    yield from labelled("registry reports", _UNKNOWN if unchecked and not reported else _yes(reported), width)
+    yield from labelled("listed by registry", _UNKNOWN if unchecked and not reported else _yes(reported), width)
     yield from labelled("trusted mirror", _yes(disposition.reported_by_trusted_mirror), width)
     yield from labelled("verified locally", _yes(disposition.verified_locally), width)
 
@@ -146,7 +148,7 @@ def _observation(observation: Observation, width: int) -> Iterator[Content]:
         case _:
             assert_never(observation)
     if observation.refused:
-        yield from labelled("does not count", observation.refused, width)
+        yield from labelled("rejected because", observation.refused, width)
 
 
 def _signed(observation: SignedBy, width: int) -> Iterator[Content]:
@@ -155,33 +157,33 @@ def _signed(observation: SignedBy, width: int) -> Iterator[Content]:
         yield from labelled("signing subkey", fingerprint_groups(observation.signing_fingerprint), width)
     yield from labelled("signature", f"{observation.scheme}: {observation.state.label}", width)
     yield from labelled("signed on", _day(observation.signed_at), width)
-    yield from labelled("valid then", _yes(observation.valid_when_signed), width)
+    yield from labelled("valid when signed", _yes(observation.valid_when_signed), width)
     yield from _document(observation.document, observation.line, observation.file_name, width)
 
 
 def _other_signature(seen: SeenSignature, width: int) -> Iterator[Content]:
-    yield from labelled("signer", seen.signer.name or "not said", width)
+    yield from labelled("signer", seen.signer.name or "not specified", width)
     yield from labelled("signature", f"{seen.scheme}: {seen.state.label}", width)
     if seen.detail:
-        yield from labelled("because", seen.detail, width)
-    yield from labelled("named by", seen.rule or "no rule of the policy, so that it counts for nothing", width)
-    yield from labelled("signed on", _day(seen.signed_at) if seen.signed_at else "no time is proven", width)
+        yield from labelled("reason", seen.detail, width)
+    yield from labelled("trusted by", seen.rule or "no policy rule, so the signature is not accepted", width)
+    yield from labelled("signed on", _day(seen.signed_at) if seen.signed_at else "no verified timestamp", width)
     yield from labelled("log", seen.log.label, width)
     yield from labelled("document", f"{seen.document.kind} {seen.document.digest}", width)
-    yield from labelled("found at", seen.found_at, width)
+    yield from labelled("location", seen.found_at, width)
     for name, value in seen.claims:
-        yield from labelled("signer states", f"{name}: {value}", width)
+        yield from labelled("signer's claim", f"{name}: {value}", width)
 
 
 def _document(document: Document, line: int | None, file_name: str, width: int) -> Iterator[Content]:
     location = document.name if line is None else f"{document.name} line {line}"
     yield from labelled("document", f"{location} {file_name}".rstrip(), width)
-    yield from labelled("its sha256", document.sha256, width)
-    yield from labelled("its address", linked(document.url), width)
+    yield from labelled("SHA-256", document.sha256, width)
+    yield from labelled("URL", linked(document.url), width)
 
 
 def _day(when: datetime | None) -> str:
-    return "not said" if when is None else f"{when.astimezone(UTC):%Y-%m-%d %H:%M} UTC"
+    return "not specified" if when is None else f"{when.astimezone(UTC):%Y-%m-%d %H:%M} UTC"
 
 
 def _packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
@@ -189,7 +191,7 @@ def _packages(audit: Audit, row: HashRow, width: int) -> Iterator[Content]:
     for result in audit.source_answers:
         for package in sorted(result.packages, key=lambda package: by_popularity(package.platform)):
             if package.platform in row.platforms or row.hash in package.hashes:
-                yield from heading(f"Package at {result.source.kind.label}", width)
+                yield from heading(f"Package from {result.source.kind.label}", width)
                 yield from _package(result, package, width)
 
 
@@ -205,14 +207,14 @@ def _package(answer: SourceAnswer, facts: PackageFacts, width: int) -> Iterator[
         ("zh", "" if facts.zh is None else facts.zh.text),
         ("h1 of directory", "" if facts.h1_directory is None else facts.h1_directory.text),
         ("h1 of archive", "" if facts.h1_archive in {None, facts.h1_directory} else str(facts.h1_archive)),
-        ("client refuses", facts.client_refusal),
+        ("rejected by init", facts.client_refusal),
     ):
         if value:
             yield from labelled(name, linked(value), width)
 
 
 def _chain(answer: SourceAnswer, chain: OciChain, width: int) -> Iterator[Content]:
-    yield from heading(f"Chain at {answer.source.kind.label}", width)
+    yield from heading(f"Digest chain from {answer.source.kind.label}", width)
     yield from labelled("source", answer.source.id, width)
     if chain.platform is not None:
         yield from labelled("platform", str(chain.platform), width)
@@ -261,10 +263,10 @@ def _provider(provider: ProviderReview, width: int, standards: Standards) -> Ite
             if base_entry is None
             else f"{base_entry.version}, {counted(len(base_entry.hash_set), 'hash', 'hashes')}"
         )
-        previous_state = "not known: the lock file cannot be read" if side.unreadable else previous_state
+        previous_state = "unknown (the lock file cannot be read)" if side.unreadable else previous_state
         yield from labelled("before", spaced(plain(previous_state), plain(f"at {side.name}"), gap=1), width)
     if provider.audit is not None and provider.audit.summary is not None:
-        yield from labelled("a client would say", provider.audit.summary.label, width)
+        yield from labelled("init would report", provider.audit.summary.label, width)
     yield from problems(provider, width)
     if provider.audit is None:
         return
@@ -281,14 +283,14 @@ def _provider(provider: ProviderReview, width: int, standards: Standards) -> Ite
 
 def _trust(key: KeySeen, provider: ProviderReview, policy: Policy, width: int) -> Iterator[Content]:
     text = trust_in_words(key_trust(policy, provider.address, key.fingerprint))
-    yield from labelled("trust", text or "no policy names keys for this provider", width)
+    yield from labelled("trust", text or "no keys are pinned for this provider", width)
 
 
 def _key(key: KeySeen, told: str, width: int) -> Iterator[Content]:
     yield from labelled("fingerprint", fingerprint_groups(key.fingerprint), width)
     for user_id in key.user_ids or ("none",):
-        yield from labelled("claims to be", user_id, width)
-    yield from labelled("kind", key.algorithm, width)
+        yield from labelled("claimed user ID", user_id, width)
+    yield from labelled("algorithm", key.algorithm, width)
     yield from labelled("created", _day(key.created), width)
     yield from labelled("expires", "never" if key.expires is None else _day(key.expires), width)
     yield from labelled("state", told, width)

@@ -28,7 +28,7 @@ from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _OF_A_HASH: Final = frozenset({"decide", "copy", "record"})
-_SHOWS_NO_HASH: Final = "this is about the provider, and no hash is shown: go back, and open one with ⟨open⟩"
+_SHOWS_NO_HASH: Final = "no hash is shown here; go back, select a hash and press ⟨open⟩"
 
 
 class DetailScreen(SpeakingScreen):
@@ -38,10 +38,10 @@ class DetailScreen(SpeakingScreen):
     AUTO_FOCUS = "#detail"
     # Reuse the review's binding IDs so that the user's keymap applies here too.
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("space", "decide", "Decide", id="review.decide", tooltip="Decide this hash: keep, add, drop"),
-        Binding("y", "copy", "Copy", id="review.copy", tooltip="Copy the whole hash to the clipboard"),
-        Binding("R", "record", "Record", id="review.record", tooltip="Record why this hash is accepted"),
-        Binding("o", "browse", "Browse", id="review.browse", tooltip="Open an address in the browser"),
+        Binding("space", "decide", "Decide", id="review.decide", tooltip="Keep, add or drop this hash"),
+        Binding("y", "copy", "Copy", id="review.copy", tooltip="Copy the full hash to the clipboard"),
+        Binding("R", "record", "Approve", id="review.record", tooltip="Record an approval for this hash"),
+        Binding("o", "browse", "Browse", id="review.browse", tooltip="Open a related URL in the browser"),
         Binding("e", "edit", "Edit", show=False, id="review.edit", tooltip="Open the lock file in your editor"),
         Binding("z", "undo", "Undo", id="review.undo", tooltip="Undo the last decision"),
         Binding("n", "finding(1)", "Next", id="review.finding", tooltip="Go to the next finding"),
@@ -99,7 +99,7 @@ class DetailScreen(SpeakingScreen):
                 rerelease for rerelease in await kept(provider) if key.hash in map(str, rerelease.locked)
             )
         except LockwardenError as error:
-            self.say(f"what earlier runs kept cannot be used: {error.message}")
+            self.say(f"cannot use the cached package: {error.message}")
             return
         if rereleases:
             self._kept[key] = (provider, rereleases)

@@ -38,7 +38,7 @@ from lockwarden.tui.widgets.titles import retitle
 _NARROW: Final = "-narrow"
 """The CSS class for screens that show only one pane at a time."""
 
-_FROM_HASHES: Final = "⟨left⟩ providers, ⟨right⟩ why"
+_FROM_HASHES: Final = "⟨left⟩ providers, ⟨right⟩ reasons"
 _FROM_REASONS: Final = "⟨left⟩ hashes, ⟨open⟩ more"
 
 
@@ -92,7 +92,7 @@ class ReviewDrawing:
         shown = sum(len(steps.visible_rows(state, provider)) for provider in listed)
         total = sum(len(provider.rows) for provider in review.providers)
         problem = row_filter.problem or what_there_is(row_filter, review.providers)
-        clear_hint = with_keys("⟨back⟩ clears")
+        clear_hint = with_keys("⟨back⟩ to clear")
         text = plain(f"{shown} of {total} shown, {clear_hint}" if row_filter.active else "")
         self._screen.query_one(FilterLine).show(row_filter.text, text, plain(problem))
 
@@ -126,7 +126,7 @@ class ReviewDrawing:
             table.show((), None)
             active = state.filter.active
             text = plain("Nothing matches the filter" if active else "")
-            retitle(pane, text, plain(with_keys("⟨back⟩ clears it") if active else ""))
+            retitle(pane, text, plain(with_keys("⟨back⟩ to clear") if active else ""))
             return
         summary.progress = now.progress.of(provider.address)
         summary.provider = provider
@@ -149,7 +149,7 @@ class ReviewDrawing:
         provider = steps.selected_provider(state, review)
         row = steps.selected_row(state, review)
         if provider is None:
-            pane.show(Content("Why"), None, lambda _: Content(""))
+            pane.show(Content("Reasons"), None, lambda _: Content(""))
         elif row is None or state.subject is Pane.PROVIDERS:
             self._provider(pane, now, review, provider)
         else:

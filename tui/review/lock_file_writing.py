@@ -30,7 +30,7 @@ def open_diff(screen: Screen[None], *, writing: bool, notes: tuple[str, ...] = (
     try:
         after = review.next_lock_file(second_reader)
     except LockwardenError as error:
-        dialog = Confirmation(title="This cannot be written", rows=((error.message, error.hint),), safe="Back")
+        dialog = Confirmation(title="Cannot write the lock file", rows=((error.message, error.hint),), safe="Back")
         screen.app.push_screen(ConfirmScreen(dialog))
         return
 
@@ -61,7 +61,7 @@ def open_step_back(screen: Screen[None]) -> None:
         if confirmed:
             app.writing.take_back(review.lock_file, last)
 
-    notes = ("This takes the last write back", "What was decided stays decided, and is unwritten again")
+    notes = ("Reverts the last write", "Your decisions are kept as unsaved changes")
     diff_screen = StepBackScreen(
         difference(last.after, last.before), title=app.lock_file_title, notes=notes, warnings=warnings
     )

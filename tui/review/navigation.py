@@ -14,7 +14,7 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.tui.screens.base_screen import SpeakingScreen
 from lockwarden.tui.state.review_state import ReviewState
 
-_NO_MODULES: Final = "there is no configuration here to look at"
+_NO_MODULES: Final = "no configuration is available to read modules from"
 
 
 def why_no_modules(screen: SpeakingScreen) -> str:

@@ -119,7 +119,7 @@ def _word(provider: ProviderReview, audit: Audit) -> Content:
     Empty if no source responded, since `init` would install nothing.
     """
     if provider.alarmed:
-        text, color = "✗ signed by another key", Hue.BAD
+        text, color = "✗ unexpected signing key", Hue.BAD
     elif audit.summary is None:
         return Content("" if audit.source_answers else "? no source")
     else:

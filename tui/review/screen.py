@@ -168,12 +168,12 @@ class ReviewScreen(SpeakingScreen):
     def why_not(self, action: str) -> str:
         name = action.partition("(")[0]
         if name == "browse" and not availability.why_not(name, self.session, self.state):
-            return "" if self.links else "no address of the web is known of this"
+            return "" if self.links else "there is no URL for this selection"
         if name == "modules":
             return why_no_modules(self)
         if name == "resolve":
             resolvable = _in_conflict(self.session) and self.lockwarden.setup.conflicts is not None
-            return "" if resolvable else "the lock file is in no conflict"
+            return "" if resolvable else "this lock file has no merge conflict"
         return availability.why_not(name, self.session, self.state) if name in _ACTIONS else ""
 
     def show(self, chosen: Filter) -> None:

@@ -13,7 +13,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.screens.review_app import app_of
 
-JUST_CHANGED: Final = "this has changed just now, so nothing was decided: look again"
+JUST_CHANGED: Final = "the results just changed, so your key press was ignored; review them and try again"
 
 
 class Attention:

@@ -26,9 +26,9 @@ from lockwarden.tui.screens.bindings import help_key
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.prose_view import ProseView
 
-_NOBODY: Final = "git does not know who you are (user.name and user.email), so say it here: the record names you."
+_NOBODY: Final = "Git's user.name and user.email are not set. Enter your name for the approval."
 _LONGEST_NAME: Final = 300
-_ALARMED: Final = "The signing key has changed. A record does not make that any better."
+_ALARMED: Final = "The signing key has changed. An approval does not resolve that finding."
 
 
 class ApprovalDraft(Struct, frozen=True, kw_only=True):
@@ -47,7 +47,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
     AUTO_FOCUS = "#reason"
     BINDINGS: ClassVar[list[BindingType]] = [
         help_key("approval", show=False),
-        Binding("escape", "give_up", "Back", id="approval.back", tooltip="Go back without a record"),
+        Binding("escape", "give_up", "Back", id="approval.back", tooltip="Cancel the approval"),
     ]
 
     def __init__(
@@ -77,14 +77,14 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
                 yield LineInput(id="by", placeholder="Name <mail@example.org>", compact=True)
             with Horizontal(classes="line"):
                 yield Label("Reason")
-                yield LineInput(id="reason", placeholder="why these hashes are right", compact=True)
+                yield LineInput(id="reason", placeholder="why you trust these hashes", compact=True)
             with Horizontal(classes="line"):
                 yield Label("Until")
-                yield LineInput(id="until", placeholder="YYYY-MM-DD, or empty for a year", compact=True)
+                yield LineInput(id="until", placeholder="YYYY-MM-DD (default: one year)", compact=True)
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel", id="cancel")
-                yield Button("Look at the record", id="look")
+                yield Button("Preview", id="look")
 
     def on_mount(self) -> None:
         """Show the full hashes and start looking up the user's identity."""
@@ -141,13 +141,13 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         until = _day(text)
         by = self._by or reveal(self.query_one("#by", Input).value.strip())[:_LONGEST_NAME]
         if not by:
-            self._complain("a name is needed, since the record says who accepts", "#by")
+            self._complain("enter your name", "#by")
         elif not reason:
-            self._complain("a reason is needed, since others have to judge by it", "#reason")
+            self._complain("enter a reason so that others can review this approval", "#reason")
         elif text and until is None:
-            self._complain("a day is written YYYY-MM-DD, such as 2027-01-31", "#until")
+            self._complain("enter the date as YYYY-MM-DD, for example 2027-01-31", "#until")
         elif until is not None and until < self._today:
-            self._complain(f"that day is over: it is {self._today} in UTC", "#until")
+            self._complain(f"the date is in the past (today is {self._today} in UTC)", "#until")
         else:
             self.dismiss(ApprovalDraft(reason=reason, until=until, by=by))
 

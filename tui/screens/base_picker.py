@@ -37,7 +37,7 @@ class BasesScreen(ModalScreen[str]):
     AUTO_FOCUS = "#revisions"
     BINDINGS: ClassVar[list[BindingType]] = [
         help_key("bases", show=False),
-        Binding("escape", "give_up", "Back", id="bases.back", tooltip="Go back without a change"),
+        Binding("escape", "give_up", "Back", id="bases.back", tooltip="Keep the current base revision"),
     ]
 
     def __init__(self, lock_file: LockFile, base: str) -> None:
@@ -55,14 +55,14 @@ class BasesScreen(ModalScreen[str]):
             yield Static(id="told", markup=False)
             with Horizontal(classes="line"):
                 yield Label("Other")
-                yield LineInput(self._base, id="revision", placeholder="a branch, a tag, a commit", compact=True)
+                yield LineInput(self._base, id="revision", placeholder="branch, tag or commit", compact=True)
             with Horizontal(id="answers"):
                 yield Button("Cancel", id="cancel")
 
     def on_mount(self) -> None:
         """Load the revisions in the background."""
         self.query_one("#revision", Input).cursor_blink = False
-        self._show_message(plain("Asking git …", QUIET))
+        self._show_message(plain("Loading revisions…", QUIET))
         self._load()
 
     @work(group="bases", exclusive=True, exit_on_error=False)
@@ -78,7 +78,9 @@ class BasesScreen(ModalScreen[str]):
                 lines(plain(f"✗ {on_screen(error.message)}", "$text-error"), plain(f"→ {on_screen(error.hint)}", QUIET))
             )
             return
-        self._show_message(Content("") if any(self._found) else plain("No revision has this lock file yet.", QUIET))
+        self._show_message(
+            Content("") if any(self._found) else plain("This lock file has not been committed yet.", QUIET)
+        )
         self._show()
 
     def on_resize(self) -> None:
@@ -91,15 +93,15 @@ class BasesScreen(ModalScreen[str]):
         suggestions, past = self._found
         if not past and not suggestions and not self._asked:
             return
-        rows = {_NOTHING: plain("nothing: review the whole lock file")} if self._base else {}
+        rows = {_NOTHING: plain("no base (review the whole lock file)")} if self._base else {}
         if past or suggestions:
-            rows[_HEAD] = _line(_HEAD, "", "what is not committed yet", width)
+            rows[_HEAD] = _line(_HEAD, "", "uncommitted changes", width)
         rows |= {
             suggestion.revision.name: _row(suggestion.revision, suggestion.reason, width) for suggestion in suggestions
         }
         rows |= {revision.revision.id: _row(revision.revision, revision.revision.subject, width) for revision in past}
         if self._base and self._base not in rows:
-            rows = {self._base: _line(self._base, "", "what it is compared with now", width), **rows}
+            rows = {self._base: _line(self._base, "", "current base", width), **rows}
         index = revisions.highlighted
         revisions.set_options(Option(row, id=name) for name, row in rows.items())
         if rows:

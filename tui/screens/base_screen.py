@@ -35,7 +35,7 @@ class SpeakingScreen(Screen[None]):
     def lockwarden(self) -> ReviewApp:
         return app_of(self)
 
-    def why_not(self, action: str) -> str:  # noqa: ARG002 - for those with keys that do nothing at times
+    def why_not(self, action: str) -> str:  # noqa: ARG002 - used by subclasses
         """Return why an action is disabled, or an empty string. May contain key placeholders such as ⟨undo⟩."""
         return ""
 

@@ -12,7 +12,7 @@ from lockwarden.tui.screens.choice import Alternative, ChoiceScreen
 
 ASKED_AFTER: Final = timedelta(seconds=5)
 _CANCEL: Final = "y"
-_TEXT: Final = "What is known stays, and asking again begins with what is kept. Nothing else is lost."
+_TEXT: Final = "Results so far are kept, and the next run will reuse cached data."
 
 
 def cancel_audit(screen: SpeakingScreen) -> None:
@@ -22,7 +22,7 @@ def cancel_audit(screen: SpeakingScreen) -> None:
 
     def cancel() -> None:
         app.audits.cancel()
-        screen.say(with_keys("cancelled; what is known stays, ⟨ask again⟩ asks again"))
+        screen.say(with_keys("audit cancelled; press ⟨ask again⟩ to re-run it"))
 
     def is_still_running() -> bool:
         # The audit may have finished or been replaced while the dialog was open.
@@ -47,6 +47,4 @@ def once_cancelling_is_confirmed(
     if begun_at is None or screen.lockwarden.setup.now() - begun_at < ASKED_AFTER:
         cancel()
         return
-    screen.app.push_screen(
-        ChoiceScreen(title, _TEXT, (Alternative(_CANCEL, "Cancel it"),), stay="Let it run"), on_dismiss
-    )
+    screen.app.push_screen(ChoiceScreen(title, _TEXT, (Alternative(_CANCEL, "Stop"),), stay="Keep running"), on_dismiss)

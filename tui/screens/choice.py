@@ -28,7 +28,7 @@ class Alternative(Struct, frozen=True):
 
 
 WRITE: Final = Alternative("w", "Write")
-LEAVE: Final = Alternative("y", "Leave")
+LEAVE: Final = Alternative("y", "Quit")
 
 
 class ChoiceScreen(ModalScreen[str]):
@@ -38,12 +38,12 @@ class ChoiceScreen(ModalScreen[str]):
     AUTO_FOCUS = "#stay"
     BINDINGS: ClassVar[list[BindingType]] = [
         help_key("choice", show=False),
-        Binding("escape", "stay", "Stay", id="choice.stay", tooltip="Stay where you are"),
+        Binding("escape", "stay", "Cancel", id="choice.stay", tooltip="Close this dialog"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="choice.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="choice.next"),
     ]
 
-    def __init__(self, title: str, text: str, answers: tuple[Alternative, ...], *, stay: str = "Stay") -> None:
+    def __init__(self, title: str, text: str, answers: tuple[Alternative, ...], *, stay: str = "Cancel") -> None:
         super().__init__()
         self._title, self._text = title, text
         self._answers, self._stay = answers, stay

@@ -37,7 +37,7 @@ class ConfirmScreen(ModalScreen[bool]):
     AUTO_FOCUS = "#safe"
     BINDINGS: ClassVar[list[BindingType]] = [
         help_key("confirm", show=False),
-        Binding("escape", "answer(False)", "Back", id="confirm.back", tooltip="Take the safe answer"),
+        Binding("escape", "answer(False)", "Back", id="confirm.back", tooltip="Close this dialog"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="confirm.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="confirm.next"),
     ]

@@ -40,8 +40,8 @@ def _question(warnings: tuple[WriteWarning, ...]) -> Confirmation | None:
     subject = shorten(names[0], _NAME) if len(names) == 1 else counted(len(names), "provider")
     rows = ((f"{provider_name(warning.provider)}: {warning.text}", "") for warning in warnings if warning.strips)
     return Confirmation(
-        title=f"This takes away the protection of {subject}",
-        rows=(*rows, ("Whoever can change what a source gives out decides what is installed then.", "")),
+        title=f"Remove checksum protection from {subject}?",
+        rows=(*rows, ("Anyone who can modify a source would then control which package is installed.", "")),
         safe="Cancel",
         risky=f"Write {subject} without protection",
     )

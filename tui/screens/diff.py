@@ -42,7 +42,7 @@ class DiffScreen(FileDiffScreen):
         if self._writing:
             text = f"Writing adds {hashes} and drops {dropped} in {scope}"
         else:
-            text = f"The decisions add {hashes} and drop {dropped} in {scope}"
+            text = f"Your decisions add {hashes} and drop {dropped} in {scope}"
         yield from super().summary(width)
         yield from warning_lines(self._warnings, width)
         yield from hanging(Content(""), Content.styled(text, "bold"), width)
@@ -50,7 +50,7 @@ class DiffScreen(FileDiffScreen):
         for item in flagged[:_FIRST]:
             yield render_remaining(item, width)
         if len(flagged) > _FIRST:
-            yield Content(f"  and {len(flagged) - _FIRST} more, named below the difference")
+            yield Content(f"  and {len(flagged) - _FIRST} more below the diff")
 
     def below(self, width: int) -> Iterator[Content]:
         """Render the warnings and hashes that did not fit above the diff."""
@@ -63,9 +63,9 @@ def render_remaining(each: Remaining, width: int) -> Content:
     """Render a remaining finding or a manually added hash on one line."""
     name = provider_name(each.provider.address)
     if each.verdict.is_finding:
-        reason = "stays, kept by you" if each.made else "stays, undecided"
+        reason = "hash kept by you" if each.made else "hash remains (undecided)"
     else:
-        reason = "comes in, though no rule would record it"
+        reason = "hash added manually (not suggested)"
     indicator = VERDICTS[each.verdict]
     prefix = Content.assemble((f"{indicator.glyph} {each.verdict} ", indicator.style), f"{reason}: ", plain(f"{name} "))
     return (prefix + plain(shorten_hash(each.key.hash, max(10, width - prefix.cell_length)))).truncate(
@@ -76,7 +76,7 @@ def render_remaining(each: Remaining, width: int) -> Content:
 class StepBackScreen(FileDiffScreen):
     """Returns True if the user confirms reverting the last write."""
 
-    AGREED = "Take it back"
+    AGREED = "Revert"
 
     def __init__(
         self,

@@ -19,7 +19,7 @@ from lockwarden.tui.screens.bindings import help_key
 from lockwarden.tui.widgets.line_input import LineInput
 
 _NAME: Final = "lockwarden-review"
-_TOLD: Final = "With its decisions. The name's ending says the form: .md Markdown, .json JSON, .html a page of its own."
+_TOLD: Final = "The export includes your decisions. The file extension selects the format: .md, .json or .html."
 
 
 class ExportScreen(ModalScreen[str]):
@@ -29,7 +29,7 @@ class ExportScreen(ModalScreen[str]):
     AUTO_FOCUS = "#file"
     BINDINGS: ClassVar[list[BindingType]] = [
         help_key("export", show=False),
-        Binding("escape", "give_up", "Back", id="export.back", tooltip="Go back without writing anything"),
+        Binding("escape", "give_up", "Back", id="export.back", tooltip="Cancel the export"),
     ]
 
     def __init__(self, what: str) -> None:
@@ -70,7 +70,7 @@ class ExportScreen(ModalScreen[str]):
             self.dismiss(name)
             return
         problem = self.query_one("#problem", Static)
-        problem.update(plain(f"let the name end with {', '.join(ENDINGS)}"))
+        problem.update(plain(f"the file name must end in one of {', '.join(ENDINGS)}"))
         problem.display = True
         self.query_one("#file", Input).focus()
 

@@ -29,7 +29,7 @@ _STYLES: Final = {
     Sign.ADDED: "$text-success",
     Sign.REMOVED: "$text-error",
 }
-CHANGED_MEANWHILE: Final = "results came in meanwhile, so nothing was written: look again"
+CHANGED_MEANWHILE: Final = "the results changed, so nothing was written; review the diff again"
 MAX_LINES: Final = 5000
 """The maximum number of diff lines to draw. The rest are counted."""
 
@@ -91,7 +91,7 @@ class FileDiffScreen(Screen[bool]):
         for number, note in enumerate(self._notes):
             yield from hanging(Content(""), plain(on_screen(note), "bold" if number == 0 else ""), width)
 
-    def below(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - for those who have something to say
+    def below(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - used by subclasses
         """Render the lines below the diff."""
         return iter(())
 
@@ -105,7 +105,7 @@ class FileDiffScreen(Screen[bool]):
             else:
                 yield from hanging(Content.styled(f"{line.sign} ", style), plain(line.text, style), width)
         if len(self._difference) > MAX_LINES:
-            yield Content(f"… and {counted(len(self._difference) - MAX_LINES, 'line')} more")
+            yield Content(f"… and {counted(len(self._difference) - MAX_LINES, 'more line')}")
         yield from self.below(width)
 
     @on(Button.Pressed)

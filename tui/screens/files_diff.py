@@ -33,7 +33,7 @@ class FilesDiffScreen(FileDiffScreen):
         """Render the warnings, the change counts and the number of hashes that need attention."""
         changes = [change for file in self._changed for change in file.review.changes.values()]
         added, dropped = sum(len(change.add) for change in changes), sum(len(change.drop) for change in changes)
-        add, drop = ("Writing adds", "drops") if self._writing else ("The decisions add", "drop")
+        add, drop = ("Writing adds", "drops") if self._writing else ("Your decisions add", "drop")
         text = f"{add} {counted(added, 'hash', 'hashes')} and {drop} {dropped} in {counted(len(self._changed), 'file')}"
         yield from super().summary(width)
         yield from warning_lines(self._warnings, width)
@@ -43,7 +43,7 @@ class FilesDiffScreen(FileDiffScreen):
             scope = counted(len(self._remaining), "file")
             yield from hanging(
                 Content("! "),
-                Content(f"{counted(number, 'hash', 'hashes')} to think of in {scope}, named below"),
+                Content(f"{counted(number, 'hash', 'hashes')} to review in {scope}, listed below the diff"),
                 width,
             )
 

@@ -43,26 +43,26 @@ from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.prose_view import ProseView
 
 MEANINGS: Final = {
-    Verdict.DISOWNED: "the origin's complete, signed list does not contain this locked hash",
-    Verdict.UNEXPLAINED: "everything that could vouch for this locked hash answered, and nothing did",
-    Verdict.UNCHECKED: "what could vouch for this locked hash was not asked or did not answer",
-    Verdict.CONFIRMED: "some source vouches for this locked hash; no claim about what the package does",
-    Verdict.NEW: "not locked, and a client would record it",
-    Verdict.OFFERED: "not locked, seen at some source, and no reason to take it by itself",
+    Verdict.DISOWNED: "the locked hash is not in the origin registry's complete, signed checksum list",
+    Verdict.UNEXPLAINED: "all relevant sources responded, and none confirms the locked hash",
+    Verdict.UNCHECKED: "a source that could confirm the locked hash was not queried or did not respond",
+    Verdict.CONFIRMED: "a source confirms the locked hash; this does not mean that the package is safe",
+    Verdict.NEW: "the hash is not locked yet, and `init` would add it",
+    Verdict.OFFERED: "a source has this hash, but it is not locked and would not be added automatically",
 }
-_APPROVED: Final = "a finding that a record in .lockwarden/approvals.hcl accepts; nothing vouches for it"
+_APPROVED: Final = "a finding approved in .lockwarden/approvals.hcl; no source confirms the hash"
 _MARKS: Final = (
-    (f"{DRIFT.glyph} drifts", "most lock files have some provider in another version, or with other zh hashes"),
-    (f"{UNWRITTEN.glyph} unwritten", "so many decisions are not in the lock file yet"),
+    (f"{DRIFT.glyph} drifts", "a provider's version or zh hashes differ from most other lock files"),
+    (f"{UNWRITTEN.glyph} unsaved", "the number of decisions not yet written to the lock file"),
 )
 _TERM: Final = 15
 _KEPT: Final = 1_000
 """Large enough to hold every entry at two widths."""
 _ELSEWHERE: Final = (
     ("tab", "Move from pane to pane"),
-    ("↑ ↓ j k", "Move in a list, scroll a text"),
-    ("g G", "Go to the top or the bottom of a list, as home and end"),
-    ("ctrl+p", "Open the palette: everything that is on a key, and the themes"),
+    ("↑ ↓ j k", "Move in a list or scroll text"),
+    ("g G", "Go to the top or bottom of a list (also home and end)"),
+    ("ctrl+p", "Open the command palette to run an action or change the theme"),
 )
 
 
@@ -88,8 +88,8 @@ class HelpScreen(ModalScreen[None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "scroll(1)", "Down", show=False, id="help.down"),
         Binding("k", "scroll(-1)", "Up", show=False, id="help.up"),
-        Binding("slash", "search", "Search", id="help.search", tooltip="Show only what has some words"),
-        Binding("escape", "back", "Close", id="help.back", tooltip="Show everything again, or go back"),
+        Binding("slash", "search", "Search", id="help.search", tooltip="Search the help"),
+        Binding("escape", "back", "Close", id="help.back", tooltip="Clear the search, or go back"),
         Binding("q,question_mark,f1", "close", "Close", id="help.close", tooltip="Go back"),
     ]
 
@@ -113,7 +113,9 @@ class HelpScreen(ModalScreen[None]):
 
     def _show(self) -> None:
         matches = [entry for entry in self._entries if entry.has(self._words)]
-        subtitle = f"{len(matches)} of {len(self._entries)}, esc shows all" if self._words else "/ searches, esc closes"
+        subtitle = (
+            f"{len(matches)} of {len(self._entries)}, esc to show all" if self._words else "/ to search, esc to close"
+        )
         self.query_one("#help-box").border_subtitle = Content(subtitle)
         for line in self.query(FilterLine):
             line.show(" ".join(self._words), Content(""))
@@ -175,7 +177,7 @@ class HelpScreen(ModalScreen[None]):
     async def action_search(self) -> None:
         """Open the search input. The app awaits this before handling the next key."""
         if not self.query(FilterLine):
-            await self.query_one("#help-box").mount(FilterLine("any word that you see, such as other bytes"))
+            await self.query_one("#help-box").mount(FilterLine("search for a term, such as mismatch"))
         self.query_one(FilterLine).open()
 
     @on(Input.Changed, "#filter")
@@ -209,7 +211,7 @@ class HelpScreen(ModalScreen[None]):
 def _rows(entries: Sequence[_Entry], width: int) -> Iterator[Content]:
     if not entries:
         yield Content("")
-        yield Content("Nothing here has all of these words.")
+        yield Content("No matches.")
     section = ""
     for entry in entries:
         if entry.section != section:

@@ -27,9 +27,9 @@ _OFFERED: Final = 20
 _Command = tuple[str, str, str, IgnoreReturnCallbackType]
 _FILTERS: Final = (
     *((f"Show only {verdict} hashes", f"verdict:{verdict}") for verdict in Verdict),
-    ("Show only hashes that a record accepts", f"verdict:{APPROVED}"),
-    ("Show only hashes that came in with the change", "change:in"),
-    ("Show only hashes that the change took out", "change:out"),
+    ("Show only approved hashes", f"verdict:{APPROVED}"),
+    ("Show only added hashes", "change:in"),
+    ("Show only removed hashes", "change:out"),
 )
 
 
@@ -168,7 +168,7 @@ class HelpfulPalette(CommandPalette):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("f1", "help", "Help", show=False, id="palette.help")]
 
     def __init__(self) -> None:
-        super().__init__(id=_ID, placeholder="What to do, or where to go (F1: help, esc: back)")
+        super().__init__(id=_ID, placeholder="Search commands (F1: help, esc: back)")
         self._entered_ahead = False
         """Whether Enter was pressed while a search was running."""
 

@@ -25,7 +25,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
     AUTO_FOCUS = "#patterns"
     BINDINGS: ClassVar[list[BindingType]] = [
         help_key("patterns", show=False),
-        Binding("escape", "answer(False)", "Back", id="patterns.back", tooltip="Go back without a change"),
+        Binding("escape", "answer(False)", "Back", id="patterns.back", tooltip="Go back without changing the policy"),
         Binding("left", "app.focus_previous", "Previous", show=False, id="patterns.previous"),
         Binding("right", "app.focus_next", "Next", show=False, id="patterns.next"),
     ]
@@ -47,7 +47,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel", id="cancel")
-                yield Button("Look at the change", id="look")
+                yield Button("Preview", id="look")
 
     def on_mount(self) -> None:
         self._draw()
@@ -61,7 +61,7 @@ class PatternsScreen(ModalScreen[tuple[ProviderPattern, ...]]):
         picker.show((text, plain(shorten_start(text, width)), text in self._chosen) for text in self._patterns)
         self.query_one("#look", Button).disabled = not self._chosen
         problem = self.query_one("#problem", Static)
-        problem.update(plain("choose at least one with space", "$text-warning"))
+        problem.update(plain("press space to select at least one", "$text-warning"))
         problem.display = not self._chosen
 
     @on(OptionList.OptionSelected)

@@ -26,8 +26,8 @@ from lockwarden.tui.render.text import lines, plain, shorten_start
 from lockwarden.tui.state.ports import ListRepositories
 from lockwarden.tui.widgets.prose_view import ProseView
 
-_BY_NAME: Final = "the audit does not need a list: it asks for each provider's repository by its name"
-_AGAIN: Final = "enter asks again"
+_BY_NAME: Final = "this does not affect the audit, which requests each repository by name"
+_AGAIN: Final = "press enter to retry"
 
 
 class RepositoryList(Struct, frozen=True, kw_only=True):
@@ -60,7 +60,7 @@ def registry_in(location: str) -> str:
 
 
 def asking(registry: str) -> RepositoryList:
-    return RepositoryList(look=WAITING, message=f"asking {registry} for its repositories")
+    return RepositoryList(look=WAITING, message=f"listing repositories on {registry}")
 
 
 def listed_by(
@@ -70,10 +70,10 @@ def listed_by(
     if not repositories:
         return RepositoryList(
             look=OUTCOMES[Outcome.NOT_THERE],
-            message=f"{registry} lists no repository that fits the template",
-            hint=f"registries may leave some out of their list; {_BY_NAME}",
+            message=f"{registry} lists no repositories that match the template",
+            hint=f"the registry's list may be incomplete; {_BY_NAME}",
         )
-    summary = f"{registry} lists {counted(len(repositories), 'repository that fits', 'repositories that fit')}"
+    summary = f"{registry} lists {counted(len(repositories), 'matching repository', 'matching repositories')}"
     locked_paths = tuple(repository.path for repository in repositories if repository in locked)
     return RepositoryList(
         look=OUTCOMES[Outcome.ANSWERED],

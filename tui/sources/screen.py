@@ -34,11 +34,11 @@ from lockwarden.tui.widgets.line_input import LineInput, said_lines
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.picker import Picker, VimList
 
-_PLACES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type}, or a folder"
+_PLACES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
 _MIRRORS: Final = frozenset({SourceKind.NETWORK_MIRROR, SourceKind.FILESYSTEM_MIRROR, SourceKind.OCI_MIRROR})
-_ASK: Final = Alternative("r", "Ask")
+_ASK: Final = Alternative("r", "Re-run audit")
 _DISCARD: Final = Alternative("y", "Discard")
-_EVERYWHERE: Final = "and more until every locked hash is explained"
+_EVERYWHERE: Final = "plus others needed to check all locked hashes"
 
 
 class SourcesScreen(SpeakingScreen):
@@ -74,7 +74,7 @@ class SourcesScreen(SpeakingScreen):
                     yield LineInput(id="new-platform", placeholder="os_arch, such as linux_arm64", compact=True)
                 yield Static(id="platform-problem", classes="problem", markup=False)
         with Horizontal(id="answers"):
-            yield Button("Run again", id="run")
+            yield Button("Re-run audit", id="run")
             yield Button("Back", id="back")
         yield KeyLine()
         yield Notice()
@@ -83,9 +83,9 @@ class SourcesScreen(SpeakingScreen):
         platform_names = ", ".join(sorted(str(platform) for platform in self._choice.named))
         descriptions = {
             PlatformMode.AUTO: f"{platform_names}, {_EVERYWHERE}",
-            PlatformMode.CURRENT: f"{self._choice.current} alone",
+            PlatformMode.CURRENT: f"{self._choice.current} only",
             PlatformMode.ALL: "every platform of each release",
-            PlatformMode.CHOSEN: "those that are ticked below",
+            PlatformMode.CHOSEN: "the platforms selected below",
         }
         for mode in PlatformMode:
             text = spaced(Content.styled(f"{mode:<8}", "bold"), plain(descriptions[mode]), gap=1)
@@ -164,7 +164,7 @@ class SourcesScreen(SpeakingScreen):
             return False
         is_duplicate = spec in self._choice.sources
         self._choice = self._choice.with_source(spec)
-        self._show_problem("#source-problem", "this source is in the list already" if is_duplicate else "")
+        self._show_problem("#source-problem", "this source is already listed" if is_duplicate else "")
         line.value = "" if not is_duplicate else line.value
         self._draw_sources()
         self.query_one("#sources", OptionList).highlighted = self._choice.sources.index(spec)
@@ -205,7 +205,7 @@ class SourcesScreen(SpeakingScreen):
         running = app.session.progress.running
         self.dismiss(None)
         app.audits.start(self._choice.sources, self._choice.choice)
-        app.say("the running audit was cancelled; asking anew" if running else "asking anew")
+        app.say("cancelled the running audit and started a new one" if running else "re-running the audit")
 
     @property
     def _changed(self) -> bool:
@@ -220,8 +220,8 @@ class SourcesScreen(SpeakingScreen):
         if isinstance(self.focused, Input):
             self.query_one("#sources", OptionList).focus()
         elif self._changed:
-            text = "Sources or platforms were changed, and nothing was asked with them yet."
-            self.app.push_screen(ChoiceScreen("Leave without asking?", text, (_ASK, _DISCARD)), self._left)
+            text = "You changed sources or platforms but have not re-run the audit."
+            self.app.push_screen(ChoiceScreen("Apply your changes?", text, (_ASK, _DISCARD)), self._left)
         else:
             self.dismiss(None)
 
@@ -263,7 +263,7 @@ class SourcesScreen(SpeakingScreen):
         """Disable the trust action unless a mirror is selected."""
         source = self._chosen if action == "trust" and self.is_mounted else None
         mirror = source is not None and source.kind in _MIRRORS
-        return "" if action != "trust" or mirror else "only a mirror can be trusted in the origin's place"
+        return "" if action != "trust" or mirror else "select a mirror first; only mirrors can be marked as trusted"
 
     def action_trust(self) -> None:
         """Trust the selected mirror in the policy."""

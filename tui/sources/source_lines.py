@@ -78,11 +78,11 @@ def _answers(review: Review | None, source: str) -> list[SourceAnswer]:
 
 def _said(source_answers: list[SourceAnswer]) -> tuple[Look, str]:
     if not source_answers:
-        return WAITING, "not asked yet"
+        return WAITING, "not queried yet"
     outcomes = Counter(result.outcome for result in source_answers)
     worst = next(outcome for outcome in reversed(Outcome) if outcomes[outcome])
     if worst is Outcome.ANSWERED:
-        return OUTCOMES[worst], f"answered for {counted(len(source_answers), 'provider')}"
+        return OUTCOMES[worst], f"responded for {counted(len(source_answers), 'provider')}"
     parts = [f"{outcomes[outcome]} {outcome.label}" for outcome in Outcome if outcomes[outcome]]
     detail = next(
         (result.detail for result in source_answers if result.outcome is worst and result.detail),
@@ -110,5 +110,5 @@ def _configured(line: SourceLine, width: int, selected: str) -> Iterator[Content
     if line.configured:
         yield from hanging(Content("  "), plain(line.configured, QUIET), width)
     if line.serves is not None:
-        message = f"serves {selected}" if line.serves else f"is not asked for {selected}"
+        message = f"serves {selected}" if line.serves else f"not used for {selected}"
         yield from sentence(TONES[Tone.FOR if line.serves else Tone.NOTE], message, width)

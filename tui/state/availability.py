@@ -20,22 +20,22 @@ from lockwarden.tui.state.review_state import (
 from lockwarden.tui.state.session import Session
 
 _ALWAYS = frozenset({"back", "help", "leave"})
-_NO_REVIEW = "there is no review yet"
+_NO_REVIEW = "no lock file is loaded"
 _NO_HASH = "no hash is selected"
 _NONE_RECORDABLE = (
-    "none of these hashes can be recorded: a record accepts unexplained ones, added ones, and ones without the"
-    " signature that the policy requires"
+    "none of these hashes can be approved; approvals cover only unexplained hashes, added hashes and hashes "
+    "without a required signature"
 )
 _NOT_RECORDABLE = {
-    Verdict.DISOWNED: "a record never accepts a disowned hash: drop it",
-    Verdict.UNCHECKED: "of an unchecked hash nobody knows yet what a record would accept: settle that first",
-    Verdict.CONFIRMED: "this hash is confirmed and the policy requires no more, so there is nothing to record",
+    Verdict.DISOWNED: "a disowned hash cannot be approved; press ⟨decide⟩ to drop it",
+    Verdict.UNCHECKED: "an unchecked hash cannot be approved; complete the audit first",
+    Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
-_NOT_ADDED = "this hash is neither in the lock file nor to be added, so there is nothing to record"
-_ALARMED = "the signing key has changed: look at ⟨keys⟩, and decide its hashes one by one"
-_UNSEEN = "the provider has the focus, and no hash: go to its hashes first"
+_NOT_ADDED = "only locked or added hashes can be approved"
+_ALARMED = "the signing key changed; press ⟨keys⟩ to inspect it, then decide on each hash"
+_UNSEEN = "select a hash first (press ⟨right⟩)"
 _ABOUT_ONE_HASH = frozenset({"decide", "record", "mark", "copy"})
-_NO_CHANGE = "no decision changes the lock file yet"
+_NO_CHANGE = "no unsaved changes"
 
 
 def why_not(action: str, session: Session, state: ReviewState) -> str:
@@ -44,7 +44,7 @@ def why_not(action: str, session: Session, state: ReviewState) -> str:
         return ""
     if action == "ask_again":
         running = session.progress.running and not session.stale
-        return "the audit is still running; ⟨back⟩ cancels it" if running else ""
+        return "the audit is still running; press ⟨back⟩ to cancel" if running else ""
     review = session.review
     if review is None or session.placeholder is not None:
         return _NO_REVIEW
@@ -56,7 +56,7 @@ def why_not(action: str, session: Session, state: ReviewState) -> str:
         case "accept":
             return _why_not_accept(review, state)
         case "accept_all":
-            return "" if review.suggested(review.providers) else "nothing is suggested for any provider"
+            return "" if review.suggested(review.providers) else "no suggestions for any provider"
         case "about" | "browse":
             return "" if state.provider is not None else "no provider is selected"
         case "mark" | "copy":
@@ -64,30 +64,30 @@ def why_not(action: str, session: Session, state: ReviewState) -> str:
         case "undo":
             return _why_not_undo(session) if session.undoes is Undo.NOTHING else ""
         case "redo":
-            return "" if review.decisions.future else "nothing was undone"
+            return "" if review.decisions.future else "nothing to redo"
         case "diff" | "write":
             return "" if session.unwritten else _NO_CHANGE
         case "changes_only":
-            return "" if review.standards.compares else "there is nothing to compare with; ⟨base⟩ chooses a revision"
+            return "" if review.standards.compares else "no base revision is selected; press ⟨base⟩ to choose one"
         case "record":
             return _why_not_record(review, state)
         case "finding":
-            return "" if has_finding(state, review) else "there is no finding here"
+            return "" if has_finding(state, review) else "no findings in this view"
         case _:
             return ""
 
 
 def _why_not_undo(session: Session) -> str:
     if session.last_write is None:
-        return "nothing was decided yet"
-    return "the lock file is no longer what was written, so the write cannot be taken back"
+        return "nothing to undo"
+    return "cannot revert: the lock file has changed since it was written"
 
 
 def _why_not_accept(review: Review, state: ReviewState) -> str:
     provider = selected_provider(state, review)
     if provider is not None and provider.alarmed:
         return _ALARMED
-    return "" if provider and review.suggested([provider]) else "nothing is suggested for this provider"
+    return "" if provider and review.suggested([provider]) else "no suggestions for this provider"
 
 
 def _why_not_record(review: Review, state: ReviewState) -> str:
@@ -95,9 +95,9 @@ def _why_not_record(review: Review, state: ReviewState) -> str:
     if provider is None or state.hash is None:
         return _NO_HASH
     if provider.waiting:
-        return "this provider is not audited yet, so there is nothing to record"
+        return "this provider has not been audited yet"
     if provider.alarmed and len(marked(state, review)) > 1:
-        return "the signing key has changed: a record accepts one hash at a time"
+        return "the signing key changed, so hashes must be approved one at a time"
     keys = aimed_at(state, review)
     if recordable(review, provider, keys):
         return ""
@@ -113,7 +113,7 @@ def _why_not_decide(review: Review, state: ReviewState) -> str:
     if provider is None or row is None:
         return _NO_HASH
     if provider.waiting:
-        return "this provider is not audited yet, so there is nothing to decide by"
+        return "this provider has not been audited yet"
     if len(choices(row.verdict, usable=row.hash.usable)) < 2:
-        return "this hash can never match a package, so there is nothing to add"
+        return "this hash cannot be added because it can never match a package"
     return ""

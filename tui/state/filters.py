@@ -119,23 +119,23 @@ def _read(terms: Iterable[str]) -> Filter:
         values = [item for item in value.lower().split(",") if item]
         if not colon or name.lower() not in _PROPERTIES:
             if _LIKE_A_PROPERTY.match(term):
-                problem = f"nothing is filtered by “{name}”; there are {', '.join(_PROPERTIES)}"
+                problem = f"unknown filter “{name}”; expected one of {', '.join(_PROPERTIES)}"
             else:
                 text_terms.append(term.lower())
         elif not values:
-            problem = f"{name.lower()}: needs a value, as in {name.lower()}:{_PROPERTIES[name.lower()]}"
+            problem = f"{name.lower()}: needs a value, for example {name.lower()}:{_PROPERTIES[name.lower()]}"
         elif name.lower() == "verdict":
             approved = approved or APPROVED in values
             matched, unknown = _verdicts([item for item in values if item != APPROVED])
             verdicts |= matched
             valid = ", ".join((*Verdict, FINDING, APPROVED))
-            problem = f"no verdict is called “{unknown}”; there are {valid}" if unknown else problem
+            problem = f"unknown verdict “{unknown}”; expected one of {valid}" if unknown else problem
         elif name.lower() == "change":
             moves |= {MOVES[item] for item in values if item in MOVES}
-            problem = problem if set(values) <= set(MOVES) else "change: is in or out"
+            problem = problem if set(values) <= set(MOVES) else "expected change:in or change:out"
         elif name.lower() == "is":
             waiting = waiting or "waiting" in values
-            problem = problem if set(values) <= set(_STATES) else f"is: there is {', '.join(_STATES)}"
+            problem = problem if set(values) <= set(_STATES) else f"expected is:{', '.join(_STATES)}"
         elif name.lower() == "problem":
             problems.extend(values)
         elif name.lower() == "platform":
@@ -175,7 +175,7 @@ def what_there_is(chosen: Filter, providers: Iterable[ProviderReview]) -> str:
             suggestions = ", ".join(sorted(available)[:_SHOWN]) + (
                 f" and {len(available) - _SHOWN} more" if len(available) > _SHOWN else ""
             )
-            return f"no {name} here has “{missing}”; there {f'are {suggestions}' if available else 'is none'}"
+            return f"no {name} matches “{missing}”; available: {suggestions or 'none'}"
     return ""
 
 

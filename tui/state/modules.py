@@ -19,7 +19,7 @@ from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 if TYPE_CHECKING:
     from lockwarden.core.module_audit.files import FoundModules
 
-_KEYS = (("⟨ask modules⟩", "read them again"), ("⟨modules back⟩", "go back"))
+_KEYS = (("⟨ask modules⟩", "reload"), ("⟨modules back⟩", "go back"))
 
 
 class ModulesState(Struct, frozen=True, kw_only=True):
@@ -111,8 +111,8 @@ def _empty(listing: ModuleListing) -> Placeholder | None:
         return None
     return Placeholder(
         kind=PlaceholderKind.EMPTY,
-        title=f"The configuration in {listing.path} calls no module",
-        rows=(("There is nothing to look at.", "module calls stand in *.tf and *.tf.json"),),
+        title=f"No module calls in {listing.path}",
+        rows=(("There is nothing to review.", "module calls are read from *.tf and *.tf.json files"),),
         keys=_KEYS,
     )
 
@@ -122,7 +122,7 @@ def unreadable(now: ModulesState, error: LockwardenError) -> ModulesState:
     rows: tuple[tuple[str, str], ...] = ((error.message, error.hint),)
     if isinstance(error, OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
-    placeholder = Placeholder(kind=PlaceholderKind.FAILED, title="The modules cannot be judged", rows=rows, keys=_KEYS)
+    placeholder = Placeholder(kind=PlaceholderKind.FAILED, title="Cannot check the modules", rows=rows, keys=_KEYS)
     return replace(now, found=None, placeholder=placeholder, asking=None)
 
 

@@ -11,8 +11,8 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.values.errors import GitError, LockFileInvalidError, LockwardenError, OwnFileError
 
-_READ_AGAIN: Final = ("⟨ask again⟩", "read it again")
-_LEAVE: Final = ("⟨leave⟩", "leave")
+_READ_AGAIN: Final = ("⟨ask again⟩", "reload")
+_LEAVE: Final = ("⟨leave⟩", "quit")
 
 
 class PlaceholderKind(Enum):
@@ -52,14 +52,14 @@ def unreadable(error: LockwardenError) -> Placeholder:
     ):
         return Placeholder(
             kind=PlaceholderKind.FAILED,
-            title=f"{error.path} is in conflict",
+            title=f"{error.path} has a merge conflict",
             rows=tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics),
-            keys=(("⟨resolve⟩", "look at both sides, and resolve it"), _READ_AGAIN, _LEAVE),
+            keys=(("⟨resolve⟩", "resolve the conflict"), _READ_AGAIN, _LEAVE),
             in_conflict=True,
         )
     if isinstance(error, LockFileInvalidError | OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
-        return _failed(f"{error.path} cannot be used", *rows)
+        return _failed(f"Cannot load {error.path}", *rows)
     verb = "compared" if isinstance(error, GitError) else "read"
     return _failed(f"The lock file cannot be {verb}", (error.message, error.hint))
 
@@ -69,8 +69,8 @@ def empty(lock_file: LockFile) -> Placeholder:
     command = lock_file.client.command
     return Placeholder(
         kind=PlaceholderKind.EMPTY,
-        title=f"{lock_file.path} locks no provider",
-        rows=(("There is nothing to review in it.", f"{command} init or {command} providers lock adds providers"),),
+        title=f"{lock_file.path} has no providers",
+        rows=(("There is nothing to review.", f"run `{command} init` or `{command} providers lock` to add providers"),),
         keys=(_READ_AGAIN, _LEAVE),
     )
 
@@ -78,7 +78,7 @@ def empty(lock_file: LockFile) -> Placeholder:
 def internal_fault(error: BaseException) -> Placeholder:
     """Describe a bug in Lockwarden, as opposed to invalid input."""
     message = f"{type(error).__name__}: {error}"
-    return _failed("Lockwarden made a mistake", (message, "nothing was written; please report this"))
+    return _failed("Internal error", (message, "nothing was written; please report this bug"))
 
 
 def _failed(title: str, *rows: tuple[str, str]) -> Placeholder:

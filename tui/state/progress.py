@@ -104,11 +104,11 @@ def stepped(before: ProviderProgress, event: ReleaseEvent) -> ProviderProgress:
     """Apply one event to a provider's progress."""
     match event:
         case LookupStarted():
-            return replace(before, doing=f"asking {event.source}")
+            return replace(before, doing=f"querying {event.source}")
         case PackageProgress():
             return replace(before, doing=f"{event.platform}", received=event.received, total=event.total)
         case PackageChecked():
-            activity = f"{counted(before.packages + 1, 'package')} looked at"
+            activity = f"{counted(before.packages + 1, 'package')} inspected"
             return ProviderProgress(doing=activity, packages=before.packages + 1)
         case ProviderAudited():
             return ProviderProgress(doing="", packages=before.packages, done=True)

@@ -16,7 +16,7 @@ from lockwarden.core.values.errors import LockFileInvalidError, LockwardenError
 from lockwarden.core.values.versions import Version
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 
-_KEYS = (("⟨read conflict again⟩", "read it again"), ("⟨resolving back⟩", "go back"))
+_KEYS = (("⟨read conflict again⟩", "reload"), ("⟨resolving back⟩", "go back"))
 
 
 class ResolvingState(Struct, frozen=True, kw_only=True):
@@ -53,8 +53,8 @@ def found(now: ResolvingState, conflict: ConflictedLockFile | None) -> Resolving
     if conflict is None:
         placeholder = Placeholder(
             kind=PlaceholderKind.EMPTY,
-            title=f"{now.path} is in no conflict",
-            rows=(("Only one side stands in it.", "go back, and read it again"),),
+            title=f"{now.path} has no merge conflict",
+            rows=(("There is nothing to resolve.", "go back and reload the lock file"),),
             keys=(("⟨resolving back⟩", "go back"),),
         )
         return replace(now, conflict=None, placeholder=placeholder)

@@ -19,7 +19,7 @@ class LineInput(Input):
 
         @property
         def told(self) -> str:
-            return f"{self.lines} lines were pasted, and only the first was taken"
+            return f"only the first of {self.lines} pasted lines was used"
 
     _typed = 0
     """The number of characters typed at the cursor since the input gained focus."""
