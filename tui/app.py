@@ -39,7 +39,7 @@ from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.palette import HelpfulPalette, KeyCommands
 from lockwarden.tui.screens.review_app import ReviewApp
-from lockwarden.tui.state import files as steps
+from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.placeholders import internal_fault
@@ -89,7 +89,7 @@ class LockwardenApp(App[int]):
         use_keys(setup.look.keymap)
         self.reaction = setup.reaction
         initial_session = Session(sources=setup.sources, platforms=setup.platforms, base=setup.base)
-        initial_files = steps.begun(setup.paths, initial_session)
+        initial_files = transitions.begun(setup.paths, initial_session)
         self.set_reactive(LockwardenApp.files, initial_files)
         self.set_reactive(LockwardenApp.session, initial_files.session)
         app: ReviewApp = self
@@ -183,7 +183,7 @@ class LockwardenApp(App[int]):
 
     def decide(self, decisions: Decisions) -> int:
         """Apply decisions and return how many other files with the same entry they affected."""
-        files, other_file_count = steps.decided(self.files, self.files.current, decisions)
+        files, other_file_count = transitions.decided(self.files, self.files.current, decisions)
         self.show(files)
         return other_file_count
 
@@ -304,7 +304,7 @@ class LockwardenApp(App[int]):
         If no screen remains, record it as the crash reason.
         """
         placeholder = internal_fault(error)
-        self.show(steps.read(self.files, {self.files.current: placeholder}))
+        self.show(transitions.read(self.files, {self.files.current: placeholder}))
         if not self.screen_stack:  # The app is shutting down; report the error after exit.
             self._printed_faults.write(f"{type(error).__name__}: {error}\n")
         elif not isinstance(self.screen, ReviewScreen):

@@ -26,7 +26,7 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import end_of, run_in_worker
-from lockwarden.tui.state import files as steps
+from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.file_comparison import compared
 from lockwarden.tui.state.files import Read
 from lockwarden.tui.state.placeholders import Placeholder, loading, unreadable
@@ -84,10 +84,10 @@ class AuditControl:
         await self.stop()
         self._app.setup.store.look_anew()
         title = self._app.setup.title
-        self._app.show(steps.read(self._app.files, {path: loading(title or str(path)) for path in paths}))
+        self._app.show(transitions.read(self._app.files, {path: loading(title or str(path)) for path in paths}))
         for start in range(0, len(paths), _AT_ONCE):
             loaded = await asyncio.to_thread(self._read_all, paths[start : start + _AT_ONCE])
-            self._app.show(steps.read(self._app.files, loaded))  # The state may have changed during the read.
+            self._app.show(transitions.read(self._app.files, loaded))  # The state may have changed during the read.
         self._app.show(compared(self._app.files))
         if self._app.files.groups:
             self.start()
@@ -111,7 +111,7 @@ class AuditControl:
         self._run = object()
         self.begun_at = self._app.setup.now()
         self._watch = Watch(begun=self._app.setup.clock())
-        self._app.show(steps.restarted(self._app.files, sources, platforms))
+        self._app.show(transitions.restarted(self._app.files, sources, platforms))
         audit = partial(self._audit, self._run, self._worker)
         self._worker = run_in_worker(self._host, audit, group="audit", exclusive=False)
 
@@ -169,14 +169,14 @@ class AuditControl:
         current = [(settings, event) for run, settings, event in pending if run is self._run]
         files = self._app.files
         for settings, batch in groupby(current, key=itemgetter(0)):
-            files = steps.after_events(files, settings, [event for _, event in batch])
+            files = transitions.after_events(files, settings, [event for _, event in batch])
         self._app.show(files)
         self._taken_at = monotonic()
 
     def _end(self, run: object, phase: Phase, failure: LockwardenError | None = None) -> None:
         self._take()
         if run is self._run:
-            self._app.show(steps.ended(self._app.files, phase, failure))
+            self._app.show(transitions.ended(self._app.files, phase, failure))
 
     def cancel(self) -> None:
         if self._worker is not None:

@@ -13,7 +13,7 @@ from lockwarden.core.values.amounts import counted
 from lockwarden.tui.render.hints import with_keys
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state import files as steps
+from lockwarden.tui.state import files as transitions
 
 _EVERY: Final = 2.0
 
@@ -61,7 +61,7 @@ class Watching:
                 updates[path] = stale
         if not updates:
             return
-        self._app.show(steps.noticed(self._app.files, updates))
+        self._app.show(transitions.noticed(self._app.files, updates))
         if changed := [path for path, stale in updates.items() if stale]:
             subject = str(changed[0]) if len(changed) == 1 else counted(len(changed), "lock file")
             reload_key = "⟨files ask again⟩" if self._app.files.several else "⟨ask again⟩"

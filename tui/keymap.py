@@ -11,7 +11,7 @@ from typing import Final
 from textual.binding import Binding
 from textual.keys import KEY_NAME_REPLACEMENTS, Keys
 
-from lockwarden.tui.render.text import reveal
+from lockwarden.core.values.printable import reveal
 from lockwarden.tui.screens.bindings import (
     FILES_BINDINGS,
     MODULES_BINDINGS,

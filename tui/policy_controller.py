@@ -216,7 +216,7 @@ class StandardsControl:
                         "The approval applies only to these hashes and this provider version",
                     ),
                     save=save,
-                    then="; run `lockwarden approve-sign` to sign it again" if approvals.serial else "",
+                    then="; sign it again with the `approve-sign` command" if approvals.serial else "",
                 )
             )
 

@@ -17,7 +17,7 @@ from lockwarden.core.values.errors import LockFileChangedError, LockwardenError
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state import files as steps
+from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.file_changes import Changed
 from lockwarden.tui.state.file_comparison import compared
 from lockwarden.tui.state.files import Read
@@ -51,7 +51,7 @@ class LockFileWriter:
             self._refused(error)
             return
         if await self._read_back(path):
-            self._app.show(steps.taken_back(self._app.files, path, last))
+            self._app.show(transitions.taken_back(self._app.files, path, last))
             self._app.say("reverted the lock file; your decisions are unsaved again")
         self._app.show(compared(self._app.files))
 
@@ -107,7 +107,7 @@ class LockFileWriter:
     async def _read_back(self, path: Path) -> bool:
         """Reload a written file, keeping audit results. Return True on success."""
         loaded = await asyncio.to_thread(self._read, path)
-        self._app.show(steps.written(self._app.files, path, loaded))
+        self._app.show(transitions.written(self._app.files, path, loaded))
         return not isinstance(loaded, Placeholder)
 
     def _refused(self, error: LockwardenError) -> None:

@@ -24,7 +24,7 @@ from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import end_of, run_in_worker
-from lockwarden.tui.state import resolving as steps
+from lockwarden.tui.state import resolving as transitions
 from lockwarden.tui.state.ports import ConflictFiles
 from lockwarden.tui.state.resolving import ResolvingState
 
@@ -52,7 +52,7 @@ class ResolvingControl:
 
     def open(self) -> None:
         """Read the selected lock file and audit each side."""
-        self._app.resolving = steps.begun(self._app.files.current)
+        self._app.resolving = transitions.begun(self._app.files.current)
         self.cancel()
         before = self._worker
         self._worker = run_in_worker(self._host, partial(self._after, before, self._open), group=_GROUP)
@@ -64,15 +64,15 @@ class ResolvingControl:
     async def _open(self) -> None:
         try:
             conflict = await asyncio.to_thread(self._files.find, self._state.path)
-            self._app.resolving = steps.found(self._state, conflict)
+            self._app.resolving = transitions.found(self._state, conflict)
             if conflict is None:
                 return
             reviews = await self._audited(conflict)
             resolved = await asyncio.to_thread(self._files.resolved, conflict, reviews, self._state.choices)
         except LockwardenError as error:
-            self._app.resolving = steps.failed(self._state, error)
+            self._app.resolving = transitions.failed(self._state, error)
             return
-        self._app.resolving = steps.audited(self._state, reviews, resolved)
+        self._app.resolving = transitions.audited(self._state, reviews, resolved)
 
     async def _audited(self, conflict: ConflictedLockFile) -> tuple[Review, ...]:
         """Audit each side. During a merge, use the configuration from HEAD so that incoming changes cannot alter it."""
@@ -102,7 +102,7 @@ class ResolvingControl:
                 None,
             )
             if current is not None:
-                await self._choose(steps.next_version(self._state, current))
+                await self._choose(transitions.next_version(self._state, current))
 
         self._queue(take)
 
@@ -125,7 +125,7 @@ class ResolvingControl:
             self._refuse("Cannot select this version", error)
             return
         if self._state.conflict is state.conflict:
-            self._app.resolving = steps.chosen(self._state, choices, resolved)
+            self._app.resolving = transitions.chosen(self._state, choices, resolved)
 
     async def _aside(self, work: Callable[[], _Made]) -> _Made:
         """Run a task in a thread and show a notice if it is slow."""

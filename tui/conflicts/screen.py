@@ -131,7 +131,7 @@ class ResolvingScreen(SpeakingScreen):
 
     def action_take(self) -> None:
         """Switch the selected provider to its next candidate version."""
-        self._select(self.query_one(ResolvedList).on_the_way)
+        self._select(self.query_one(ResolvedList).pending_cursor)
         if self.state.provider is not None:
             self.lockwarden.resolving_work.take_next(self.state.provider)
 

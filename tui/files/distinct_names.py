@@ -7,7 +7,8 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from lockwarden.tui.render.text import cells, reveal, shorten, shorten_middle
+from lockwarden.core.values.printable import reveal
+from lockwarden.tui.render.text import cells, shorten, shorten_middle
 
 _CUT: Final = "…"
 

@@ -25,7 +25,7 @@ from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.file_diff import CHANGED_MEANWHILE, FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import end_of, run_in_worker
-from lockwarden.tui.state import modules as steps
+from lockwarden.tui.state import modules as transitions
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.ports import ModuleAccess
 
@@ -69,7 +69,7 @@ class ModulesControl:
     def open(self) -> None:
         """Read the module calls in the selected lock file's directory."""
         directory = self._app.files.current.parent
-        self._app.modules = steps.begun(directory, self._app.session.base)
+        self._app.modules = transitions.begun(directory, self._app.session.base)
         self._begin(self._read)
 
     def moment(self) -> Pulse | None:
@@ -103,9 +103,9 @@ class ModulesControl:
         try:
             modules = await asyncio.to_thread(self._files.read, state.folder, base=state.base)
         except LockwardenError as error:
-            self._app.modules = steps.unreadable(self._state, error)
+            self._app.modules = transitions.unreadable(self._state, error)
             return
-        self._app.modules = steps.read(self._state, modules)
+        self._app.modules = transitions.read(self._state, modules)
 
     def ask(self) -> None:
         """Resolve every module source to its current revision."""
@@ -116,7 +116,7 @@ class ModulesControl:
         if listing is None:
             return
         self._listen()
-        self._app.modules = steps.asking(self._state, 0, 0)
+        self._app.modules = transitions.asking(self._state, 0, 0)
 
         def report_progress(completed: int, total: int) -> None:
             self._host.post_message(SourceAnswered(run, completed, total))
@@ -126,15 +126,15 @@ class ModulesControl:
         except LockwardenError as error:
             self._refuse("Cannot query the module sources", error)
         else:
-            self._app.modules = steps.resolved(self._state, resolved)
+            self._app.modules = transitions.resolved(self._state, resolved)
             self._app.say("finished querying sources; select a module to see its result")
         finally:
             if run is self._run:
-                self._app.modules = steps.not_asking(self._state)
+                self._app.modules = transitions.not_asking(self._state)
 
     def answered(self, message: SourceAnswered) -> None:
         if message.run is self._run and self._state.asking is not None:
-            self._app.modules = steps.asking(self._state, message.answered, message.of)
+            self._app.modules = transitions.asking(self._state, message.answered, message.of)
 
     def cancel(self) -> None:
         """Cancel the running operation, keeping results so far."""
@@ -151,14 +151,14 @@ class ModulesControl:
             return
         self._listen()
         self._app.say(with_keys("downloading both packages; press ⟨modules back⟩ to cancel"))
-        self._app.modules = steps.fetching(self._state, fetching=True)
+        self._app.modules = transitions.fetching(self._state, fetching=True)
         try:
             diff = (await self._files.diffed(listing, listed)).diff
         except LockwardenError as error:
             self._refuse("Cannot compare the packages", error)
             return
         finally:
-            self._app.modules = steps.fetching(self._state, fetching=False)
+            self._app.modules = transitions.fetching(self._state, fetching=False)
         if isinstance(diff, Unresolved):
             self._refuse("Cannot compare the packages", LockwardenError(diff.reason, hint=diff.hint))
             return

@@ -171,7 +171,7 @@ class ModulesScreen(SpeakingScreen):
 
     def _catch_up(self) -> None:
         """Select the entry at the cursor, since the next key can arrive before the cursor's message."""
-        index = self.query_one(ModuleList).on_the_way
+        index = self.query_one(ModuleList).pending_cursor
         if index is not None:
             self.lockwarden.modules = with_selected(self.state, index)
 

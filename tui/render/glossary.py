@@ -100,7 +100,7 @@ SIGNATURES: Final[Mapping[SignatureState, str]] = MappingProxyType(
         SignatureState.GOOD: "the key signed this document",
         SignatureState.EXPIRED_KEY: "the signature matches, but the key has expired or is not yet valid",
         SignatureState.EXPIRED_SIGNATURE: "the signature matches, but has expired or is not yet valid",
-        SignatureState.REVOKED: "the signature matches, but its key, its subkey or all user IDs were revoked",
+        SignatureState.REVOKED: "the signature matches, but its key, subkey or every user ID was revoked",
         SignatureState.BAD: "the key is available, but the signature does not match the document",
         SignatureState.UNKNOWN_ISSUER: "no published key made the signature, or the key is not allowed to sign",
         SignatureState.UNDECODABLE_KEY: "the published key could not be parsed",
@@ -118,7 +118,7 @@ COVERAGE: Final[Mapping[Installability, str]] = MappingProxyType(
     {
         Installability.FAILS: "`init` or later commands fail",
         Installability.ANYTHING: "`init` accepts any package from the source without verifying it",
-        Installability.NEEDS_WRITING: "`init` succeeds, but later commands fail unless it can add an h1 hash to the lock file",
+        Installability.NEEDS_WRITING: "`init` succeeds, but later commands fail unless it can add a missing h1 hash",
         Installability.OPEN: "the package was not checked",
         Installability.WORKS: "`init` and later commands succeed",
         Installability.UNUSED: "`init` skips this cache, which is harmless",

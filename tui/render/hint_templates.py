@@ -44,8 +44,8 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.LOCK_MODULE: "review the module, then press ⟨accept module⟩ to lock it",
     Action.LOCK_MODULE_REVISION: "once the source is reachable, press ⟨accept module⟩ to record the module's revision",
     Action.LOCK_MOVED_PROVIDER: "press ⟨accept⟩ to accept the provider's hashes and ⟨write⟩ to write them",
-    Action.LOCK_PLATFORM: "press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept its hashes and ⟨write⟩ to write them",
-    Action.LOCK_PLATFORMS: "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write them",
+    Action.LOCK_PLATFORM: "press ⟨sources⟩ to check {platform}, ⟨accept⟩ to accept its hashes and ⟨write⟩ to write",
+    Action.LOCK_PLATFORMS: "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to accept their hashes and ⟨write⟩ to write",
     Action.LOCK_REMOVED_PLATFORMS: (
         "if you still use these platforms, press ⟨sources⟩ to add them, ⟨accept⟩ to accept their hashes and "
         "⟨write⟩ to write the lock file"

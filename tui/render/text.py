@@ -16,20 +16,6 @@ from textual.content import Content
 
 from lockwarden.core.values.printable import reveal
 
-__all__ = [
-    "MAX_SHOWN",
-    "bounded",
-    "cells",
-    "lines",
-    "plain",
-    "reveal",
-    "shorten",
-    "shorten_hash",
-    "shorten_middle",
-    "shorten_start",
-    "spaced",
-]
-
 MAX_SHOWN: Final = 4000
 """The maximum number of characters shown per value. Reports contain the full value."""
 

@@ -17,7 +17,7 @@ from lockwarden.tui.render.decisions import step_in_words
 from lockwarden.tui.render.reasons import provider_name
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, Attention
 from lockwarden.tui.screens.review_app import app_of
-from lockwarden.tui.state import review_state as steps
+from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.review_state import ReviewState
 
 
@@ -29,10 +29,10 @@ class Deciding:
 
     def decide(self, review: Review, state: ReviewState) -> None:
         """Cycle the decision for the selected hash or marked range."""
-        provider = steps.selected_provider(state, review)
+        provider = transitions.selected_provider(state, review)
         if provider is None or state.hash is None:
             return
-        marked = steps.marked(state, review)
+        marked = transitions.marked(state, review)
         if self._attention.stands_as_seen(review, *marked, state.hash):
             step = decide_next(review, provider, marked, state.hash)
             after = review.decisions.decide(step.made)
@@ -42,7 +42,7 @@ class Deciding:
 
     def accept(self, review: Review, state: ReviewState) -> None:
         """Accept the suggestions for the selected provider."""
-        provider = steps.selected_provider(state, review)
+        provider = transitions.selected_provider(state, review)
         if provider is not None:
             self._accept(review, state, (provider,), f"{provider_name(provider.address)}: ")
 
@@ -51,7 +51,7 @@ class Deciding:
         self._accept(review, state, review.providers, "")
 
     def _accept(self, review: Review, state: ReviewState, of: Sequence[ProviderReview], name: str) -> None:
-        step = accept_suggested(review, of, self._attention.seen, steps.listed_keys(state, review))
+        step = accept_suggested(review, of, self._attention.seen, transitions.listed_keys(state, review))
         self.follow(review.decisions.decide(step.made), f"{name}{step.summary}")
 
     def undo(self, review: Review) -> None:
@@ -71,10 +71,10 @@ class Deciding:
 
     def record(self, review: Review, state: ReviewState) -> None:
         """Record an approval for the selected hash or marked range."""
-        provider = steps.selected_provider(state, review)
+        provider = transitions.selected_provider(state, review)
         if provider is None:
             return
-        rows = recordable(review, provider, steps.aimed_at(state, review))
+        rows = recordable(review, provider, transitions.aimed_at(state, review))
         if self._attention.stands_as_seen(review, *keys_of(provider, rows)):
             self._app.standards.record_approval(provider, rows)
         else:

@@ -26,7 +26,7 @@ from lockwarden.tui.review.provider_list import ProviderList, ProviderListing
 from lockwarden.tui.review.provider_summary import ProviderSummary
 from lockwarden.tui.review.reason_pane import WhyPane
 from lockwarden.tui.review.status_line import AnswerLine, AnswerText
-from lockwarden.tui.state import review_state as steps
+from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.filters import what_there_is
 from lockwarden.tui.state.review_state import Pane, ReviewState
 from lockwarden.tui.state.session import Session, decisions_of
@@ -88,8 +88,8 @@ class ReviewDrawing:
 
     def _filter_line(self, review: Review, state: ReviewState) -> None:
         row_filter = state.filter
-        listed = steps.visible_providers(state, review)
-        shown = sum(len(steps.visible_rows(state, provider)) for provider in listed)
+        listed = transitions.visible_providers(state, review)
+        shown = sum(len(transitions.visible_rows(state, provider)) for provider in listed)
         total = sum(len(provider.rows) for provider in review.providers)
         problem = row_filter.problem or what_there_is(row_filter, review.providers)
         clear_hint = with_keys("⟨back⟩ to clear")
@@ -97,10 +97,10 @@ class ReviewDrawing:
         self._screen.query_one(FilterLine).show(row_filter.text, text, plain(problem))
 
     def providers(self, now: Session, review: Review, state: ReviewState) -> None:
-        listed = steps.visible_providers(state, review)
+        listed = transitions.visible_providers(state, review)
         failing_count = sum(provider.objected for provider in listed)
         title = f"Findings in {failing_count} of {len(listed)}" if failing_count else counted(len(listed), "provider")
-        hidden = steps.left_out(state, review)
+        hidden = transitions.left_out(state, review)
         hidden_hint = with_keys(f"⟨changes⟩ shows {hidden} more") if hidden else ""
         wide = self._width >= 100
         listing = ProviderListing(
@@ -119,7 +119,7 @@ class ReviewDrawing:
             self._screen.query_one(HashTable),
             self._screen.query_one("#hashes", Vertical),
         )
-        provider = steps.selected_provider(state, review)
+        provider = transitions.selected_provider(state, review)
         summary.set_class(self._width >= 100, "-two-lines")
         if provider is None:
             summary.provider = None
@@ -131,13 +131,13 @@ class ReviewDrawing:
         summary.progress = now.progress.of(provider.address)
         summary.provider = provider
         summary.policy = review.standards.policy
-        rows = steps.visible_rows(state, provider)
+        rows = transitions.visible_rows(state, provider)
         keys = keys_of(provider, rows)
         decisions = [
             (review.decision(provider, row), review.decisions.of(key) is not None)
             for key, row in zip(keys, rows, strict=True)
         ]
-        marked = frozenset(steps.marked(state, review))
+        marked = frozenset(transitions.marked(state, review))
         table_lines = lines_of(keys, rows, decisions, marked, waiting=provider.waiting)
         table.show(table_lines, state.hash, compared=review.standards.compares)
         name = plain(shorten_start(f"{provider_name(provider.address)} {provider.entry.version}", self._width - 8))
@@ -146,8 +146,8 @@ class ReviewDrawing:
 
     def why(self, now: Session, review: Review, state: ReviewState) -> None:
         pane = self._screen.query_one(WhyPane)
-        provider = steps.selected_provider(state, review)
-        row = steps.selected_row(state, review)
+        provider = transitions.selected_provider(state, review)
+        row = transitions.selected_row(state, review)
         if provider is None:
             pane.show(Content("Reasons"), None, lambda _: Content(""))
         elif row is None or state.subject is Pane.PROVIDERS:

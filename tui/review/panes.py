@@ -13,7 +13,7 @@ from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.provider_list import ProviderList
 from lockwarden.tui.review.provider_summary import ProviderSummary
 from lockwarden.tui.review.reason_pane import WhyPane
-from lockwarden.tui.state import review_state as steps
+from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.review_state import Pane, ReviewState
 
 _IDS: Final = {Pane.PROVIDERS: "providers", Pane.HASHES: "table", Pane.WHY: "why"}
@@ -45,10 +45,10 @@ class ReviewPanes(Vertical):
         self.screen.set_focus(self.query_one(f"#{_IDS[pane]}"))
 
     def caught_up(self, state: ReviewState, review: Review) -> ReviewState:
-        """Return the state with the cursor's row selected, since the next key can arrive before the cursor's message."""
-        address, key = self.query_one(ProviderList).on_the_way, self.query_one(HashTable).on_the_way
+        """Select the row at the cursor, since the next key can arrive before the cursor's message."""
+        address, key = self.query_one(ProviderList).pending_cursor, self.query_one(HashTable).pending_cursor
         if address is not None:
-            state = steps.with_provider(state, review, address)
+            state = transitions.with_provider(state, review, address)
         if key is not None and key.address == str(state.provider):
-            state = steps.with_hash(state, review, key)
+            state = transitions.with_hash(state, review, key)
         return state

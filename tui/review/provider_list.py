@@ -14,9 +14,10 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.printable import reveal
 from lockwarden.tui.render.provider_lines import describe_findings, of_provider
 from lockwarden.tui.render.styles import REMOVED, STYLES, Hue, Look
-from lockwarden.tui.render.text import cells, plain, reveal, shorten, shorten_start
+from lockwarden.tui.render.text import cells, plain, shorten, shorten_start
 from lockwarden.tui.state.progress import Progress
 from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.titles import retitle

@@ -15,9 +15,9 @@ from textual.widgets import Input, Static
 from lockwarden.core.review.editing.writing import Undo
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.printable import reveal
 from lockwarden.tui.keys.screen import SigningKeysScreen
 from lockwarden.tui.render.reasons import provider_name
-from lockwarden.tui.render.text import reveal
 from lockwarden.tui.review.decision_actions import Deciding
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.drawing import ReviewDrawing
@@ -44,7 +44,7 @@ from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.links import browse, links_of_selected
 from lockwarden.tui.screens.palette import Destinations, ReviewCommands
 from lockwarden.tui.state import availability
-from lockwarden.tui.state import review_state as steps
+from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.filters import EXAMPLES, NO_FILTER, Filter, parse_filter
 from lockwarden.tui.state.review_state import Pane, ReviewState
 from lockwarden.tui.state.session import Session
@@ -115,7 +115,7 @@ class ReviewScreen(SpeakingScreen):
             phase_changed = before.progress.running != now.progress.running
             file_changed = before.review is None or before.review.lock_file is not now.review.lock_file
             needs_sort = phase_changed or file_changed or not self.state.order
-            arrange = steps.arranged if needs_sort else steps.settled
+            arrange = transitions.arranged if needs_sort else transitions.settled
             self.set_reactive(ReviewScreen.state, arrange(self.state, now.review))
             self.results_arrived()
         self._drawing.everything(now, self.state)
@@ -178,7 +178,7 @@ class ReviewScreen(SpeakingScreen):
 
     def show(self, chosen: Filter) -> None:
         if self.session.review is not None:
-            self.state = steps.with_filter(self.state, self.session.review, chosen)
+            self.state = transitions.with_filter(self.state, self.session.review, chosen)
 
     @property
     def destinations(self) -> tuple[tuple[str, ProviderAddress], ...]:
@@ -194,7 +194,7 @@ class ReviewScreen(SpeakingScreen):
     def go_to(self, address: ProviderAddress) -> None:
         """Select a provider, clearing any filter that hides it."""
         if self.session.review is not None:
-            self.state = steps.gone_to(self.state, self.review, address)
+            self.state = transitions.gone_to(self.state, self.review, address)
             self.focus_pane()
 
     # Decisions
@@ -232,17 +232,17 @@ class ReviewScreen(SpeakingScreen):
     def action_mark(self) -> None:
         """Start or clear a marked range."""
         self._catch_up()
-        self.state = steps.with_mark(self.state)
+        self.state = transitions.with_mark(self.state)
 
     def give_up_marks(self) -> None:
         if self.state.anchor is not None:
-            self.state = steps.without_marks(self.state)
+            self.state = transitions.without_marks(self.state)
 
     # Navigation
 
     def action_finding(self, step: int) -> None:
         """Go to the next or the previous finding."""
-        self.state = steps.with_next_finding(self.state, self.review, step=step)
+        self.state = transitions.with_next_finding(self.state, self.review, step=step)
         self.focus_pane()
 
     def action_pane_left(self) -> None:
@@ -254,7 +254,7 @@ class ReviewScreen(SpeakingScreen):
         self._go(Pane.HASHES if self.state.pane is Pane.PROVIDERS else Pane.WHY)
 
     def _go(self, pane: Pane) -> None:
-        self.state = steps.with_pane(self.state, pane)
+        self.state = transitions.with_pane(self.state, pane)
         self.focus_pane()
 
     def focus_pane(self) -> None:
@@ -290,7 +290,7 @@ class ReviewScreen(SpeakingScreen):
         """Open the lock file in the user's editor at the selected line."""
         self._catch_up()
         review = None if self.session.placeholder is not None else self.session.review
-        line = 1 if review is None else steps.selected_line(self.state, review)
+        line = 1 if review is None else transitions.selected_line(self.state, review)
         self.lockwarden.outside.edit(self.lockwarden.files.current, line)
 
     def action_export(self) -> None:
@@ -311,7 +311,7 @@ class ReviewScreen(SpeakingScreen):
         if isinstance(self.focused, Input):
             self._close_filter(keep=False)
         elif self.state.anchor is not None:
-            self.state = steps.with_mark(self.state)
+            self.state = transitions.with_mark(self.state)
         elif self.session.progress.running and not several:
             cancel_audit(self)
         elif self.state.filter.text:
@@ -358,7 +358,7 @@ class ReviewScreen(SpeakingScreen):
 
     def action_changes_only(self) -> None:
         """Toggle between changed providers and all providers."""
-        self.state = steps.with_changes_only(self.state, self.review)
+        self.state = transitions.with_changes_only(self.state, self.review)
 
     def action_record(self) -> None:
         """Record an approval for the selected hash or marked range."""
@@ -382,14 +382,14 @@ class ReviewScreen(SpeakingScreen):
 
     @on(ProviderList.ProviderChosen)
     def _provider_chosen(self, event: ProviderList.ProviderChosen) -> None:
-        self.state = steps.with_provider(self.state, self.review, event.address)
+        self.state = transitions.with_provider(self.state, self.review, event.address)
         if event.opened:
             self._go(Pane.HASHES)
 
     @on(HashTable.HashMoved)
     def _hash_moved(self, event: HashTable.HashMoved) -> None:
         if self.state.provider is not None and event.key.address == str(self.state.provider):
-            self.state = steps.with_hash(self.state, self.review, event.key)
+            self.state = transitions.with_hash(self.state, self.review, event.key)
 
     @on(HashTable.HashOpened)
     @on(WhyPane.Opened)
@@ -420,7 +420,7 @@ class ReviewScreen(SpeakingScreen):
         """Record the focused pane in the view state."""
         pane = pane_of(event.widget)
         if pane is not None and pane is not self.state.pane:
-            self.state = steps.with_pane(self.state, pane)
+            self.state = transitions.with_pane(self.state, pane)
 
 
 def _in_conflict(session: Session) -> bool:

@@ -18,10 +18,11 @@ from textual.widgets import Button, Input, Label, Static
 
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.values.printable import reveal
 from lockwarden.tui.render.prose import hanging
 from lockwarden.tui.render.reasons import provider_name
 from lockwarden.tui.render.styles import of_row
-from lockwarden.tui.render.text import lines, plain, reveal
+from lockwarden.tui.render.text import lines, plain
 from lockwarden.tui.screens.bindings import help_key
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.prose_view import ProseView
@@ -71,7 +72,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
             yield Static(plain("Record an approval", "bold"), markup=False)
             with VerticalScroll(id="hashes", can_focus=False):
                 yield ProseView()
-            yield Static(plain(_NOBODY, "$text-warning"), id="nobody", markup=False)
+            yield Static(plain(_NOBODY, "$text-warning"), id="no-identity", markup=False)
             with Horizontal(id="name", classes="line"):
                 yield Label("Your name")
                 yield LineInput(id="by", placeholder="Name <mail@example.org>", compact=True)
@@ -90,7 +91,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         """Show the full hashes and start looking up the user's identity."""
         for field in self.query(Input):
             field.cursor_blink = False
-        for hidden in ("#problem", "#nobody", "#name"):
+        for hidden in ("#problem", "#no-identity", "#name"):
             self.query_one(hidden).display = False
         self._find_who()
         self.query_one(ProseView).show(lambda width: lines(*self._prose(width)))
@@ -100,7 +101,7 @@ class ApprovalScreen(ModalScreen[ApprovalDraft]):
         """Read the user's identity from Git, and show the name field if it is not set."""
         self._by = await asyncio.to_thread(self._who)
         if not self._by:
-            self.query_one("#nobody").display = self.query_one("#name").display = True
+            self.query_one("#no-identity").display = self.query_one("#name").display = True
             if not self.query_one("#reason", Input).value:
                 self.query_one("#by", Input).focus()
         if self._finishing:

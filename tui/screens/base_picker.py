@@ -52,7 +52,7 @@ class BasesScreen(ModalScreen[str]):
         with Vertical(id="question"):
             yield Static(plain("Compare the lock file with", "bold"), markup=False)
             yield VimList(id="revisions", markup=False, compact=True)
-            yield Static(id="told", markup=False)
+            yield Static(id="message", markup=False)
             with Horizontal(classes="line"):
                 yield Label("Other")
                 yield LineInput(self._base, id="revision", placeholder="branch, tag or commit", compact=True)
@@ -111,7 +111,7 @@ class BasesScreen(ModalScreen[str]):
             )
 
     def _show_message(self, told: Content) -> None:
-        widget = self.query_one("#told", Static)
+        widget = self.query_one("#message", Static)
         widget.update(told)
         widget.display = bool(told)
 

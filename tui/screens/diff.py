@@ -17,9 +17,7 @@ from lockwarden.tui.render.reasons import provider_name
 from lockwarden.tui.render.styles import VERDICTS
 from lockwarden.tui.render.text import plain, shorten_hash
 from lockwarden.tui.render.warnings import OF_A_STEP_BACK, warning_lines, warnings_below
-from lockwarden.tui.screens.file_diff import MAX_LINES, FileDiffScreen
-
-__all__ = ["MAX_LINES", "DiffScreen"]
+from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 _FIRST: Final = 5
 """Any further hashes that need attention are listed below the diff."""

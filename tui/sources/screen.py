@@ -221,7 +221,9 @@ class SourcesScreen(SpeakingScreen):
             self.query_one("#sources", OptionList).focus()
         elif self._changed:
             text = "You changed sources or platforms but have not re-run the audit."
-            self.app.push_screen(ChoiceScreen("Apply your changes?", text, (_ASK, _DISCARD)), self._left)
+            self.app.push_screen(
+                ChoiceScreen("Apply your changes?", text, (_ASK, _DISCARD), stay="Keep editing"), self._left
+            )
         else:
             self.dismiss(None)
 

@@ -28,7 +28,7 @@ from lockwarden.core.review.misplaced_hashes import with_other_providers
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.state import session as steps
+from lockwarden.tui.state import session as transitions
 from lockwarden.tui.state.placeholders import Placeholder
 from lockwarden.tui.state.ports import AuditGroup
 from lockwarden.tui.state.progress import WAITING, Phase, Progress, fold_events, release_of
@@ -190,10 +190,10 @@ def read(files: Files, found: Mapping[Path, Read | Placeholder]) -> Files:
     for path, result in found.items():
         before = files.sessions[path]
         if isinstance(result, Placeholder):
-            sessions[path] = steps.with_placeholder(before, result)
+            sessions[path] = transitions.with_placeholder(before, result)
         else:
             lock_file, settings, review_context = result
-            sessions[path] = steps.opened(before, lock_file, settings, review_context)
+            sessions[path] = transitions.opened(before, lock_file, settings, review_context)
     return with_sessions(files, sessions)
 
 
@@ -202,7 +202,7 @@ def restarted(
 ) -> Files:
     """Reset all files for a new audit, optionally with new sources or platforms."""
     fresh = {
-        path: steps.restarted(steps.with_choice(session, sources, platforms))
+        path: transitions.restarted(transitions.with_choice(session, sources, platforms))
         for path, session in files.sessions.items()
     }
     jobs = {
@@ -222,14 +222,14 @@ def after_events(files: Files, settings: ClientSettings, events: Iterable[AuditE
             sessions |= with_audit(sessions, settings, event)
         elif isinstance(event, EarlierAudited):
             for path, session, review in judged_by(sessions, settings):
-                sessions[path] = steps.held_against(session, review.standards.with_audits(event.audits))
+                sessions[path] = transitions.held_against(session, review.standards.with_audits(event.audits))
     progress = fold_events(files.progress, batch, lambda event: (settings, *release_of(event)))
     return replace(with_sessions(files, sessions), progress=progress)
 
 
 def ended(files: Files, phase: Phase, failure: LockwardenError | None = None) -> Files:
     """Mark the audit as finished, failed or cancelled, keeping results so far."""
-    end_session = partial(steps.ended, phase=phase, failure=failure)
+    end_session = partial(transitions.ended, phase=phase, failure=failure)
     sessions = {path: end_session(session) for path, session in files.sessions.items()}
     done = replace(with_sessions(files, sessions), progress=replace(files.progress, phase=phase))
     return _with_other_providers(done)
@@ -253,12 +253,12 @@ def decided(files: Files, path: Path, decisions: Decisions) -> tuple[Files, int]
     Return the new state and the number of other files affected.
     """
     before = files.sessions[path]
-    after = steps.decided(before, decisions)
+    after = transitions.decided(before, decisions)
     if before.review is None or after.review is None:
         return files, 0
     step = step_of(before.review, after.review)
     others = {
-        other: steps.decided(session, propagated)
+        other: transitions.decided(session, propagated)
         for other, session in files.sessions.items()
         if other != path and session.review is not None
         if (propagated := followed(step, session.review)) is not None
@@ -278,26 +278,26 @@ def written(files: Files, path: Path, found: Read | Placeholder) -> Files:
         return read(files, {path: found})
     lock_file, settings, review_context = found
     run_context = review_context.with_run(files.in_run)
-    after = with_session(files, path, steps.written(files.sessions[path], lock_file, settings, run_context))
+    after = with_session(files, path, transitions.written(files.sessions[path], lock_file, settings, run_context))
     return _with_other_providers(held_against_each_other(after))
 
 
 def taken_back(files: Files, path: Path, last: LastWrite) -> Files:
     """Update a file after its last write was reverted."""
-    return with_session(files, path, steps.taken_back(files.sessions[path], last))
+    return with_session(files, path, transitions.taken_back(files.sessions[path], last))
 
 
 def held_against(files: Files, path: Path, standards: Standards) -> Files:
     """Re-evaluate one file with a new review context."""
     run_context = standards.with_run(files.in_run)
-    return _with_other_providers(with_session(files, path, steps.held_against(files.sessions[path], run_context)))
+    return _with_other_providers(with_session(files, path, transitions.held_against(files.sessions[path], run_context)))
 
 
 def held_against_each_other(files: Files) -> Files:
     """Add the versions locked by other files to each file's review context."""
     in_run = locked_in_run(review.lock_file for review in reviews_of(files))
     updated = {
-        path: steps.held_against(session, session.review.standards.with_run(in_run))
+        path: transitions.held_against(session, session.review.standards.with_run(in_run))
         for path, session in files.sessions.items()
         if session.review is not None and session.review.standards.in_run != in_run
     }

@@ -18,18 +18,6 @@ _LOOK: Final = 0.5
 class PulseLine(Static):
     """Polls for progress, since a stalled audit produces no events."""
 
-    DEFAULT_CSS = """
-    PulseLine {
-        height: 1;
-        padding: 0 1;
-        display: none;
-
-        &.-shown {
-            display: block;
-        }
-    }
-    """
-
     def __init__(self, moment: Callable[[], Pulse | None]) -> None:
         """`get_progress` returns the audit's progress, or None if no audit is running."""
         super().__init__(id="pulse", markup=False)

@@ -40,7 +40,7 @@ class FilterLine(Vertical):
             width: 1fr;
         }
 
-        #filter-told {
+        #filter-summary {
             width: auto;
             color: $text-muted;
         }
@@ -53,7 +53,7 @@ class FilterLine(Vertical):
     """
 
     _input = query_one("#filter", Input)
-    _told = query_one("#filter-told", Static)
+    _told = query_one("#filter-summary", Static)
     _problem = query_one("#filter-problem", Static)
 
     def __init__(self, placeholder: str) -> None:
@@ -64,7 +64,7 @@ class FilterLine(Vertical):
         with Horizontal():
             yield Label("/ ")
             yield LineInput(id="filter", placeholder=self._placeholder, compact=True)
-            yield Static(id="filter-told", markup=False)
+            yield Static(id="filter-summary", markup=False)
         yield Static(id="filter-problem", markup=False)
 
     def on_mount(self) -> None:

@@ -56,7 +56,7 @@ class KeyLine(Widget, can_focus=False):
         """Show a message instead of the shortcuts. An empty message restores them."""
         if not told.is_same(self._told):
             self._told = told
-            self.set_class(bool(told), "-telling")
+            self.set_class(bool(told), "-message")
             self.refresh()
 
     def has_room_for(self, told: Content) -> bool:

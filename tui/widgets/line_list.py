@@ -103,7 +103,7 @@ class LineList(KeepsReverse, ScrollView, Generic[KeyT], can_focus=True):
         return self._cursor
 
     @property
-    def on_the_way(self) -> KeyT | None:
+    def pending_cursor(self) -> KeyT | None:
         """The latest cursor position that the parent has not confirmed, if any."""
         return self._asked[-1] if self._asked else None
 
