@@ -65,7 +65,7 @@ _NEEDING: Final = frozenset({"take", "take_all", "diff", "write"})
 class ResolvingScreen(SpeakingScreen):
     """Shows a conflicted lock file. Only the write action modifies it."""
 
-    CSS_PATH = "resolving.tcss"
+    CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#resolved-list"
     BINDINGS: ClassVar[list[BindingType]] = [
         *RESOLVING_BINDINGS,

@@ -49,7 +49,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 class FilesScreen(SpeakingScreen):
     """The root screen when several lock files are reviewed."""
 
-    CSS_PATH = "files.tcss"
+    CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#files"
     BINDINGS: ClassVar[list[BindingType]] = list(FILES_BINDINGS)
     COMMANDS = {Destinations}  # noqa: RUF012

@@ -53,7 +53,7 @@ _OF_A_KEY: Final = frozenset({"trust", "copy", "export"})
 class SigningKeysScreen(SpeakingScreen):
     """Lists keys as the audit finds them, keeping the cursor on the selected key."""
 
-    CSS_PATH = "signing_keys.tcss"
+    CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#key-list"
     BINDINGS: ClassVar[list[BindingType]] = [
         *SIGNING_KEY_BINDINGS,

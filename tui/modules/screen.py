@@ -74,7 +74,7 @@ _BESIDE: Final = 110
 class ModulesScreen(SpeakingScreen):
     """Shows module calls, keeping the cursor on the selected call as results arrive."""
 
-    CSS_PATH = "modules.tcss"
+    CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#module-list"
     BINDINGS: ClassVar[list[BindingType]] = [
         *MODULES_BINDINGS,

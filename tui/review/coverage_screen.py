@@ -32,7 +32,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 class CoverageScreen(Screen[None]):
     """Shows the coverage of all providers, starting with the selected one."""
 
-    CSS_PATH = "coverage.tcss"
+    CSS_PATH = "coverage_screen.tcss"
     AUTO_FOCUS = "#coverage"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "scroll(1)", "Down", show=False, id="coverage.down"),

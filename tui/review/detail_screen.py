@@ -34,7 +34,7 @@ _SHOWS_NO_HASH: Final = "no hash is shown here; go back, select a hash and press
 class DetailScreen(SpeakingScreen):
     """Follows the underlying review as results arrive, and forwards decision keys to it."""
 
-    CSS_PATH = "detail.tcss"
+    CSS_PATH = "detail_screen.tcss"
     AUTO_FOCUS = "#detail"
     # Reuse the review's binding IDs so that the user's keymap applies here too.
     BINDINGS: ClassVar[list[BindingType]] = [

@@ -62,7 +62,7 @@ _ACTIONS: Final = frozenset(getattr(key, "action", "").partition("(")[0] for key
 class ReviewScreen(SpeakingScreen):
     """Shows the app's session through an immutable view state."""
 
-    CSS_PATH = "review.tcss"
+    CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#table"
     COMMANDS = {ReviewCommands, Destinations}  # noqa: RUF012
     BINDINGS: ClassVar[list[BindingType]] = list(REVIEW_BINDINGS)

@@ -33,7 +33,7 @@ _HEAD: Final = "HEAD"
 class BasesScreen(ModalScreen[str]):
     """Returns a revision name, an empty string for no base, or None if cancelled."""
 
-    CSS_PATH = "bases.tcss"
+    CSS_PATH = "base_picker.tcss"
     AUTO_FOCUS = "#revisions"
     BINDINGS: ClassVar[list[BindingType]] = [
         help_key("bases", show=False),

@@ -44,7 +44,7 @@ _EVERYWHERE: Final = "plus others needed to check all locked hashes"
 class SourcesScreen(SpeakingScreen):
     """Edits a draft that takes effect when the audit is re-run."""
 
-    CSS_PATH = "sources.tcss"
+    CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#sources"
     BINDINGS: ClassVar[list[BindingType]] = list(SOURCES_BINDINGS)
 
