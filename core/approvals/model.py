@@ -1,4 +1,4 @@
-"""What a file of approvals says, as frozen values, and which record holds for a hash today."""
+"""Data model of the approvals file."""
 
 from __future__ import annotations
 
@@ -17,93 +17,90 @@ from lockwarden.core.values.signature_schemes import SignatureScheme
 from lockwarden.core.values.versions import Version
 
 WITHOUT_END: Final = timedelta(days=365)
-"""How long a record holds that does not say until when."""
+"""Lifetime of an approval that has no `until` date."""
 _AHEAD: Final = timedelta(days=1)
-"""By how much the clock, or the day, of whoever made a record may be ahead of ours."""
 MAX_BYTES: Final = 4 * 1024 * 1024
-"""Size of a file of approvals; a record has a few hundred bytes."""
+"""Maximum file size. One record takes a few hundred bytes."""
 APPROVALS_FILE: Final = ".lockwarden/approvals.hcl"
 SIGNATURE_FILES: Final = (f"{APPROVALS_FILE}.sig", f"{APPROVALS_FILE}.minisig")
-"""Where a detached signature over the file can lie: as ssh-keygen and signify call theirs, and as minisign does."""
+"""Detached signature paths: `.sig` for ssh-keygen and signify, `.minisig` for minisign."""
 
 
 class ApprovalSignature(Struct, frozen=True, kw_only=True):
-    """A signature over the whole file that a record stands in, good and by a key that every policy which counts names.
+    """A valid signature on the approvals file, by a key that every applicable policy trusts.
 
-    It proves that the key signed these records, not that whoever holds it looked at them.
+    It proves that the key signed the records, not that its owner reviewed them.
     """
 
     scheme: SignatureScheme
     signer: str
     """The key's fingerprint, or the whole key."""
     owner: str
-    """Whose key it is, by the policy or the list of allowed signers; may be empty."""
+    """The key's owner according to the policy or allowed signers file. May be empty."""
     serial: int
     rules: tuple[str, ...]
-    """What names the key: places in policies, or in a list of allowed signers."""
+    """Locations of the policy rules or allowed signers lines that trust the key."""
 
     @property
     def who(self) -> str:
-        """The signer in words."""
         return f"{self.owner} ({self.signer})" if self.owner else self.signer
 
 
 class Approval(Struct, frozen=True, kw_only=True):
-    """One record: a person accepts these hashes of this provider version, and nothing else."""
+    """An approval of specific hashes of one provider version."""
 
     path: str
-    """As people know the file."""
+    """Display path of the approvals file."""
     line: int
     address: ProviderAddress
     version: Version
     hashes: frozenset[Hash]
     verdict: str
-    """The verdict at the time, for people."""
+    """The verdict at approval time. Informational only."""
     signers: tuple[str, ...]
-    """Full fingerprints of the keys whose signature counted at the time, upper case; empty when nothing was signed."""
+    """Upper-case fingerprints of the accepted signing keys at approval time. Empty if the release was unsigned."""
     by: str
-    """Who says so, from git's identity: a claim of whoever wrote the file."""
+    """The approver's Git identity. Not authenticated."""
     at: datetime
     reason: str
     until: date | None
-    """The last day on which it holds, in UTC, as the record says; see `ends` for one that does not say."""
+    """The last valid day in UTC, if specified. See `expires_on`."""
     platform: Platform | None = None
-    """What it says that the hashes are of; None where it does not."""
+    """The platform that the hashes belong to, if specified."""
     signature: ApprovalSignature | None = None
-    """The signature that it stands under; None where none counts."""
+    """The accepted signature that covers this record, if any."""
 
     def __str__(self) -> str:
         return f"{self.path} line {self.line}"
 
     def holds(self, today: date) -> bool:
-        """Whether it was made by today, and has not expired."""
         return today <= self.ends and not self.is_to_come(today)
 
     def is_to_come(self, today: date) -> bool:
-        """Whether it claims to be made on a later day: so it could hold for as long as anybody likes."""
+        """Return whether the record is dated in the future, which would extend its lifetime arbitrarily."""
         return self.at.date() - today > _AHEAD
 
     def is_of(self, platforms: frozenset[Platform]) -> bool:
-        """Whether it can be about a hash that is known to be of these platforms; of none, nothing is known."""
+        """Return whether the record can apply to a hash of `platforms`. An empty set means unknown."""
         return self.platform is None or not platforms or self.platform in platforms
 
     @property
     def ends(self) -> date:
-        """The last day on which it holds: a record that names none holds for a year, as nobody looks at it again."""
-        made = self.at.date()
-        return self.until or (made + WITHOUT_END if made.year < date.max.year else date.max)
+        """The last valid day. Defaults to one year, because approvals are rarely revisited."""
+        created_on = self.at.date()
+        return self.until or (created_on + WITHOUT_END if created_on.year < date.max.year else date.max)
 
 
 class Approvals(Struct, frozen=True, kw_only=True, dict=True):
-    """All records of one file, in its order."""
+    """A parsed approvals file, with records in file order."""
 
     path: str = ""
     data: bytes = b""
     records: tuple[Approval, ...] = ()
     serial: int = 0
-    """Of the whole file, higher each time that it is signed; 0 where it has none."""
+    """Incremented each time the file is signed. 0 if absent."""
     signer: str = ""
-    """Who the file says signs it, as a list of allowed signers calls people; may be empty."""
+    """The principal to look up in the allowed signers file. May be empty."""
 
     def of(
         self,
@@ -114,12 +111,12 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
         today: date,
         platforms: frozenset[Platform] = frozenset(),
     ) -> Approval | None:
-        """The first record that holds today for exactly this hash of exactly this version, a signed one before others.
+        """Return the first valid approval of this hash and version, preferring signed records.
 
-        `platforms` are those that the hash is known to be of.
+        `platforms` are the platforms that the hash is known to belong to.
         """
-        about = [approval for approval in self._about(address, version, hash_, platforms) if approval.holds(today)]
-        return min(about, key=lambda approval: approval.signature is None, default=None)
+        matches = [approval for approval in self._about(address, version, hash_, platforms) if approval.holds(today)]
+        return min(matches, key=lambda approval: approval.signature is None, default=None)
 
     def expired(
         self,
@@ -130,9 +127,9 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
         today: date,
         platforms: frozenset[Platform] = frozenset(),
     ) -> Approval | None:
-        """The last record for this hash that does not hold any more, or not yet, when none holds."""
-        about = self._about(address, version, hash_, platforms)
-        return None if any(approval.holds(today) for approval in about) else next(reversed(about), None)
+        """Return the last expired or future-dated approval of the hash, unless a valid one exists."""
+        matches = self._about(address, version, hash_, platforms)
+        return None if any(approval.holds(today) for approval in matches) else next(reversed(matches), None)
 
     def _about(
         self, address: ProviderAddress, version: Version, hash_: Hash, platforms: frozenset[Platform]
@@ -143,12 +140,12 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def _by_hash(self) -> Mapping[tuple[ProviderAddress, Version, Hash], tuple[Approval, ...]]:
-        """The records about each hash: thousands of them meet thousands of hashes."""
-        found: defaultdict[tuple[ProviderAddress, Version, Hash], list[Approval]] = defaultdict(list)
+        """Index of records by hash. There may be thousands of both."""
+        index: defaultdict[tuple[ProviderAddress, Version, Hash], list[Approval]] = defaultdict(list)
         for record in self.records:
             for hash_ in record.hashes:
-                found[record.address, record.version, hash_].append(record)
-        return {key: tuple(records) for key, records in found.items()}
+                index[record.address, record.version, hash_].append(record)
+        return {key: tuple(records) for key, records in index.items()}
 
 
 NO_APPROVALS: Final = Approvals()

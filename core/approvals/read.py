@@ -41,7 +41,6 @@ from lockwarden.core.values.versions import Version
 APPROVAL: Final = "approval"
 DOCUMENT: Final = "document"
 LONGEST_SIGNER: Final = 256
-"""Characters in the name of who signs."""
 
 _KINDS: Final[Mapping[str, BlockKind]] = {
     APPROVAL: BlockKind(
@@ -56,10 +55,10 @@ _T = TypeVar("_T")
 
 
 def read_approvals(data: bytes, *, path: str) -> Approvals:
-    """Read approvals from the file's bytes; `path` names it in its records and in messages.
+    """Parse an approvals file. `path` is used in records and error messages.
 
-    Raises ApprovalsError with all that is wrong. Success proves nothing about who wrote the records: anyone who can
-    change the file can write any name into it.
+    Raises ApprovalsError with all diagnostics. Parsing does not authenticate the records: anyone who can edit the file
+    can claim any name.
     """
     diagnostics = BlockDiagnostics()
     records: list[Approval] = []
@@ -94,14 +93,12 @@ def _document(block: BlockReader, before: list[BlockReader]) -> tuple[int, str]:
 
 
 class _Reader:
-    """Reads one block."""
-
     def __init__(self, block: BlockReader, path: str) -> None:
         self._block = block
         self._path = path
 
     def record(self) -> Approval | None:
-        """The record, or None when something is wrong with it."""
+        """Return the approval, or None if the block is invalid."""
         block = self._block
         address = self._one(PlacedText(block.label, block.line), _address)
         version = self._one(block.text("version", required=True), Version.parse)
@@ -137,8 +134,8 @@ class _Reader:
         )
 
     def _one(self, text: PlacedText | None, read: Callable[[str], _T]) -> _T | None:
-        found = self._each(() if text is None else (text,), read)
-        return found[0] if found else None
+        values = self._each(() if text is None else (text,), read)
+        return values[0] if values else None
 
     def _each(self, texts: Iterable[PlacedText] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
         values: list[_T] = []

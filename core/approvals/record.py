@@ -1,6 +1,6 @@
-"""Adds one record to a file of approvals; everything else in it stays as it is, byte for byte.
+"""Append a record to the approvals file, preserving the existing bytes.
 
-What comes out is read again and must say what the file said before, and the new record at its end.
+The result is parsed again to verify that the new record is the only change.
 """
 
 from __future__ import annotations
@@ -22,19 +22,19 @@ HEADER: Final = """\
 
 
 def with_approval(approvals: Approvals, approval: Approval) -> bytes:
-    """The bytes of the file with one more record; the record's own path and line mean nothing here.
+    """Return the file's content with `approval` appended, ignoring its `path` and `line`.
 
-    Its time is kept to the second. Raises OwnFileEditError when the file would not say exactly what it should.
+    The timestamp is truncated to seconds. Raises OwnFileEditError if the result does not parse as expected.
     """
     path = approvals.path or APPROVALS_FILE
-    at = approval.at.astimezone(UTC).replace(microsecond=0)
+    timestamp = approval.at.astimezone(UTC).replace(microsecond=0)
     settings: list[NamedValue] = [
         ("version", str(approval.version)),
         ("hashes", sorted(hash_.text for hash_ in approval.hashes)),
         ("verdict", approval.verdict),
         *([("signed_by", approval.signers)] if approval.signers else []),
         ("by", approval.by),
-        ("at", at.isoformat().replace("+00:00", "Z")),
+        ("at", timestamp.isoformat().replace("+00:00", "Z")),
         ("reason", approval.reason),
         *([] if approval.until is None else [("until", approval.until.isoformat())]),
         *([] if approval.platform is None else [("platform", str(approval.platform))]),
@@ -49,8 +49,12 @@ def with_approval(approvals: Approvals, approval: Approval) -> bytes:
             f"{path} cannot get this record: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
         ) from error
     added = [replace(record, path="", line=0) for record in after.records[len(before.records) :]]
-    kept = after.records[: len(before.records)] == before.records and data.startswith(approvals.data)
-    same = (after.serial, after.signer) == (before.serial, before.signer)
-    if not kept or not same or added != [replace(approval, path="", line=0, at=at, signature=None)]:
+    records_preserved = after.records[: len(before.records)] == before.records and data.startswith(approvals.data)
+    metadata_preserved = (after.serial, after.signer) == (before.serial, before.signer)
+    if (
+        not records_preserved
+        or not metadata_preserved
+        or added != [replace(approval, path="", line=0, at=timestamp, signature=None)]
+    ):
         raise OwnFileEditError(f"{path} would not say exactly this record and what it said before")
     return data

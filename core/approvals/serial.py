@@ -1,4 +1,4 @@
-"""Gives a file of approvals a serial number, as it is signed; every record in it stays as it is, byte for byte."""
+"""Set the serial number of the approvals file before signing, preserving its records byte for byte."""
 
 from __future__ import annotations
 
@@ -14,13 +14,12 @@ from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError
 
 _BLOCK: Final = re.compile(rb"^document[ \t]*\{[^{}#]*\}[ \t]*(?:\r?\n|\Z)", re.MULTILINE)
 _LEADING: Final = re.compile(rb"(?:[ \t]*(?:(?:#|//)[^\n]*)?\r?\n)*")
-"""Comments and empty lines that a file begins with."""
 
 
 def with_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
-    """The bytes of the file with this serial number and this name of who signs; an empty name is left out.
+    """Return the file's content with `serial` and `signer` set. An empty signer is omitted.
 
-    Raises OwnFileEditError when the file would not say exactly what it said before but for these.
+    Raises OwnFileEditError if the edit would change anything else.
     """
     path = approvals.path or APPROVALS_FILE
     settings: list[NamedValue] = [("serial", serial), *([("signer", signer)] if signer else [])]
@@ -28,13 +27,13 @@ def with_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
     block = block_text(DOCUMENT, "", settings).encode().replace(b"\n", b"\r\n" if crlf else b"\n")
     data = _placed(approvals, block, b"\r\n" if crlf else b"\n")
     try:
-        before, after = (read_approvals(each, path=path) for each in (approvals.data, data))
+        before, after = (read_approvals(content, path=path) for content in (approvals.data, data))
     except ApprovalsError as error:
         raise OwnFileEditError(
             f"{path} cannot get a serial number: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
         ) from error
-    same = [*map(_anywhere, before.records)] == [*map(_anywhere, after.records)]
-    if not same or (after.serial, after.signer) != (serial, signer):
+    records_preserved = [*map(_anywhere, before.records)] == [*map(_anywhere, after.records)]
+    if not records_preserved or (after.serial, after.signer) != (serial, signer):
         raise OwnFileEditError(
             f"{path} would not say exactly what it said before, with the serial number {serial}",
             hint=f"write the block {DOCUMENT} in lines of its own: serial = {serial}",
@@ -43,14 +42,14 @@ def with_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
 
 
 def _placed(approvals: Approvals, block: bytes, line_end: bytes) -> bytes:
-    """The file with the block in the place of the one that it has, or else in front of its first record."""
+    """Replace the existing `document` block, or insert `block` before the first record."""
     data = approvals.data
     if approvals.serial:
-        found = _BLOCK.search(data)
-        return data if found is None else data[: found.start()] + block + data[found.end() :]
+        match = _BLOCK.search(data)
+        return data if match is None else data[: match.start()] + block + data[match.end() :]
     leading = _LEADING.match(data)
-    at = 0 if leading is None else leading.end()
-    return data[:at] + block + line_end + data[at:]
+    offset = 0 if leading is None else leading.end()
+    return data[:offset] + block + line_end + data[offset:]
 
 
 def _anywhere(record: Approval) -> Approval:

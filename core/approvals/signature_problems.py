@@ -1,4 +1,4 @@
-"""What is told of a signature over approvals: each state in its own words, and as loud as it is."""
+"""Problems reported for the signature on the approvals file."""
 
 from __future__ import annotations
 
@@ -16,11 +16,10 @@ from lockwarden.core.values.signature_schemes import EvidenceState
 
 SIGN: Final[str] = Hint("lockwarden approve-sign", Action.SIGN_APPROVALS)
 _MOST_LINES: Final = 3
-"""Void lines of a list that are told one by one."""
 
 
 def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: Policy) -> Iterator[Problem]:
-    """Why the signature over approvals does not count, where it does not; and lines that might have let it count."""
+    """Yield the reason a signature was rejected, and any ignored allowed signers lines that may explain it."""
     path = approvals.path or APPROVALS_FILE
     if verdict.replayed:
         yield Problem(
@@ -43,9 +42,11 @@ def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: P
 
 
 def _not_good(verdict: DocumentVerdict, path: str) -> Problem:
-    by = f" by {verdict.who}" if verdict.who else ""
-    code, severity, what, hint = _told(verdict)
-    return Problem(code=code, severity=severity, message=f"{what} {path}{by}: {verdict.detail}", hint=hint)
+    signer_suffix = f" by {verdict.who}" if verdict.who else ""
+    code, severity, summary, hint = _told(verdict)
+    return Problem(
+        code=code, severity=severity, message=f"{summary} {path}{signer_suffix}: {verdict.detail}", hint=hint
+    )
 
 
 def _told(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
@@ -77,22 +78,22 @@ def _told(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
 
 
 def _void_lines(policy: Policy) -> Iterator[Problem]:
-    for each in policy.each:
-        void = each.allowed_signers.void
-        if not void:
+    for layer in policy.each:
+        ignored = layer.allowed_signers.void
+        if not ignored:
             continue
-        told = "; ".join(f"line {line.line}: {line.why}" for line in void[:_MOST_LINES])
-        more = f"; and {len(void) - _MOST_LINES} more" if len(void) > _MOST_LINES else ""
+        details = "; ".join(f"line {line.line}: {line.why}" for line in ignored[:_MOST_LINES])
+        more = f"; and {len(ignored) - _MOST_LINES} more" if len(ignored) > _MOST_LINES else ""
         yield Problem(
             code=ProblemCode.ALLOWED_SIGNERS_VOID,
             severity=Severity.NOTE,
-            message=f"lines of {each.allowed_signers.path} let nobody sign: {told}{more}",
+            message=f"lines of {layer.allowed_signers.path} let nobody sign: {details}{more}",
             hint="mend them, or remove them",
         )
 
 
 def signed_note(verdict: DocumentVerdict, approvals: Approvals, base: str) -> Problem:
-    """That approvals of the change count, because of whose key has signed them."""
+    """Report that the change's own approvals apply because a trusted key signed them."""
     return Problem(
         code=ProblemCode.APPROVALS_SIGNED,
         severity=Severity.NOTE,
@@ -103,8 +104,8 @@ def signed_note(verdict: DocumentVerdict, approvals: Approvals, base: str) -> Pr
 
 
 def unsigned_warning(approvals: Approvals, ignored: int, policy: Policy) -> Problem:
-    """That records count for nothing, because the policy wants them signed."""
-    rule = next((each.path for each in policy.each if each.approvals_signed), policy.path)
+    """Report approvals that are ignored because the policy requires a signature."""
+    rule = next((layer.path for layer in policy.each if layer.approvals_signed), policy.path)
     records = "1 record" if ignored == 1 else f"{ignored} records"
     return Problem(
         code=ProblemCode.APPROVALS_NOT_SIGNED,

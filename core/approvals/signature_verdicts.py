@@ -1,4 +1,4 @@
-"""What a signature over a file of approvals came to, as a value; how it is judged is in `signed_approvals`."""
+"""Result type for the signature check in `signed_approvals`."""
 
 from __future__ import annotations
 
@@ -8,29 +8,29 @@ from lockwarden.core.values.signature_schemes import EvidenceState, SignatureSch
 
 
 class DocumentVerdict(Struct, frozen=True, kw_only=True):
-    """What came of the signature over one file of approvals."""
+    """The result of verifying the signature on an approvals file."""
 
     state: EvidenceState
     scheme: SignatureScheme | None = None
-    """None where nobody can tell."""
+    """None if the signature could not be parsed."""
     signer: str = ""
-    """The key's fingerprint, the whole key, or an ID where the key is not known; may be empty."""
+    """The fingerprint or full public key, or the key ID of an unknown key. May be empty."""
     owner: str = ""
-    """Whose key it is, by the policy or the list of allowed signers."""
+    """The key's owner according to the policy or allowed signers file."""
     detail: str = ""
-    """The reason behind the state in a few words; empty for a good one."""
+    """Short reason for the state. Empty for a good signature."""
     serial: int = 0
     replayed: str = ""
-    """Why the file is an older one, so that its signature counts for nothing, however good it is."""
+    """Why the file is considered a replay of an older version. If set, even a good signature is rejected."""
     age_unknown: str = ""
-    """Why nobody knows whether the file is an older one, which is as good as if it were."""
+    """Why a replay cannot be ruled out. Treated like a replay."""
 
     @property
     def counts(self) -> bool:
-        """A good signature by a key that every policy which counts names, over a file that is known as no older one."""
+        """Whether the signature is good, every applicable policy trusts the key, and a replay is ruled out."""
         return self.state is EvidenceState.GOOD and not self.replayed and not self.age_unknown
 
     @property
     def who(self) -> str:
-        """The signer in words; empty where nobody can tell."""
+        """The signer's display name, or an empty string if unknown."""
         return f"{self.owner} ({self.signer})" if self.owner else self.signer

@@ -1,7 +1,7 @@
-"""What a signature over a file of approvals is worth, and for which of its records: by every policy that counts.
+"""Verify the signature on the approvals file against every applicable policy.
 
-The file states what it is about itself, so that nothing but the key has to be paired with anything: address, version
-and hash in each record, and once a serial number, without which an older file could stand in its place.
+The signed content is self-describing: each record has an address, version and hashes. The file's serial number prevents
+an older signed file from being replayed.
 """
 
 from __future__ import annotations
@@ -37,15 +37,13 @@ class _Trust(Struct, frozen=True, kw_only=True):
     signer: str
     owner: str
     providers: tuple[ProviderPattern, ...] | None
-    """None for all."""
+    """None means all providers."""
 
     def speaks_of(self, address: ProviderAddress) -> bool:
         return self.providers is None or any(provider.matches(address) for provider in self.providers)
 
 
 class _RefusedError(Exception):
-    """The signature does not count."""
-
     def __init__(self, state: EvidenceState, detail: str, *, signer: str = "") -> None:
         super().__init__(detail)
         self.state, self.detail, self.signer = state, detail, signer
@@ -57,36 +55,34 @@ _Read = SshSignature | MinisignSignature
 def judge_signature(
     approvals: Approvals, signature: bytes | None, policy: Policy, now: datetime
 ) -> tuple[Approvals, DocumentVerdict | None]:
-    """The approvals with the signature at every record that it counts for, and what came of it; None without one.
+    """Verify `signature` and attach it to the records it covers. The verdict is None without a signature.
 
-    A record whose provider no rule about the key speaks of stands as if nobody had signed it. Whether the file is an
-    older one is for the caller to say, who knows others.
+    A record stays unsigned if the key is not trusted for its provider. The caller must check for replays.
     """
     if signature is None:
         return approvals, None
-    read: _Read | None = None
+    parsed: _Read | None = None
     try:
-        read = _read(signature)
-        _look_into(read, approvals.data)
-        trusts = tuple(_trusts(read, approvals, each, now) for each in policy.each)
+        parsed = _read(signature)
+        _look_into(parsed, approvals.data)
+        rules = tuple(_trusts(parsed, approvals, layer, now) for layer in policy.each)
         if not approvals.serial:
-            why = "the file has no serial number, so that it could be of any age"
-            raise _RefusedError(EvidenceState.SOMETHING_ELSE, why)
+            reason = "the file has no serial number, so that it could be of any age"
+            raise _RefusedError(EvidenceState.SOMETHING_ELSE, reason)
     except MalformedError as error:
-        return approvals, _verdict(read, EvidenceState.MALFORMED, error.message, approvals)
+        return approvals, _verdict(parsed, EvidenceState.MALFORMED, error.message, approvals)
     except UnsupportedError as error:
-        return approvals, _verdict(read, EvidenceState.UNSUPPORTED, error.message, approvals)
-    except _RefusedError as refused:
-        verdict = _verdict(read, refused.state, refused.detail, approvals)
-        return approvals, replace(verdict, signer=refused.signer) if refused.signer else verdict
-    owner = next((trust.owner for own in trusts for trust in own if trust.owner), "")
-    verdict = replace(_verdict(read, EvidenceState.GOOD, "", approvals), signer=trusts[0][0].signer, owner=owner)
-    marked = tuple(_marked(record, verdict, trusts) for record in approvals.records)
-    return replace(approvals, records=marked), verdict
+        return approvals, _verdict(parsed, EvidenceState.UNSUPPORTED, error.message, approvals)
+    except _RefusedError as rejection:
+        verdict = _verdict(parsed, rejection.state, rejection.detail, approvals)
+        return approvals, replace(verdict, signer=rejection.signer) if rejection.signer else verdict
+    owner = next((rule.owner for layer_rules in rules for rule in layer_rules if rule.owner), "")
+    verdict = replace(_verdict(parsed, EvidenceState.GOOD, "", approvals), signer=rules[0][0].signer, owner=owner)
+    records = tuple(_marked(record, verdict, rules) for record in approvals.records)
+    return replace(approvals, records=records), verdict
 
 
 def _verdict(read: _Read | None, state: EvidenceState, detail: str, approvals: Approvals) -> DocumentVerdict:
-    """What is told of a signature; of one that could not be read, hardly anything."""
     if isinstance(read, SshSignature):
         scheme, signer = SignatureScheme.SSHSIG, read.key.fingerprint
     elif read is not None:
@@ -109,12 +105,12 @@ def _read(signature: bytes) -> _Read:
 
 
 def _look_into(read: _Read, document: bytes) -> None:
-    """What can be told without knowing whose keys count. Raises _RefusedError."""
+    """Run the checks that need no policy. Raises _RejectedSignatureError."""
     if not isinstance(read, SshSignature):
         return
     if read.namespace != NAMESPACE:
-        why = f"it is a signature for “{read.namespace}”, and approvals are signed for “{NAMESPACE}”"
-        raise _RefusedError(EvidenceState.SOMETHING_ELSE, why)
+        reason = f"it is a signature for “{read.namespace}”, and approvals are signed for “{NAMESPACE}”"
+        raise _RefusedError(EvidenceState.SOMETHING_ELSE, reason)
     if not is_good_ssh(read, document):
         raise _RefusedError(EvidenceState.BAD, "the file is not the one that was signed")
     if not touched(read):
@@ -122,7 +118,7 @@ def _look_into(read: _Read, document: bytes) -> None:
 
 
 def _trusts(read: _Read, approvals: Approvals, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
-    """The rules of one policy that let the signature count, at least one. Raises _RefusedError."""
+    """Return the policy's rules that accept the signature. Raises _RejectedSignatureError if there are none."""
     if isinstance(read, SshSignature):
         return _ssh_trusts(read, approvals.signer, policy, now)
     return _minisign_trusts(read, approvals.data, policy, now)
@@ -132,35 +128,33 @@ def _ssh_trusts(read: SshSignature, signer: str, policy: Policy, now: datetime) 
     fingerprint = read.key.fingerprint
     if fingerprint in policy.revoked_signers:
         raise _RefusedError(EvidenceState.KEY_REVOKED, f"{policy.path} names the key as revoked")
-    named = [
-        key for key in policy.other_keys if key.scheme is SignatureScheme.SSHSIG and key.fingerprint == fingerprint
-    ]
-    found: list[_Trust] = []
-    refusals: list[_RefusedError] = []
-    for key in named:
-        _sort(_in_time(key, now), _trust_of(key), found, refusals)
+    keys = [key for key in policy.other_keys if key.scheme is SignatureScheme.SSHSIG and key.fingerprint == fingerprint]
+    accepted: list[_Trust] = []
+    rejections: list[_RefusedError] = []
+    for key in keys:
+        _sort(_in_time(key, now), _trust_of(key), accepted, rejections)
     for line in policy.allowed_signers.of(read.key):
-        place = f"{policy.allowed_signers.path} line {line.line}"
-        trust = _Trust(place=place, signer=fingerprint, owner=signer, providers=None)
-        _sort(_allowed(line, place, signer, now), trust, found, refusals)
-    return _at_least_one(found, refusals, policy)
+        location = f"{policy.allowed_signers.path} line {line.line}"
+        rule = _Trust(place=location, signer=fingerprint, owner=signer, providers=None)
+        _sort(_allowed(line, location, signer, now), rule, accepted, rejections)
+    return _at_least_one(accepted, rejections, policy)
 
 
 def _minisign_trusts(read: MinisignSignature, document: bytes, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
-    named = [key for key in policy.other_keys if key.scheme == read.scheme]
-    of_this_id = [key for key in named if read_minisign_key(key.fingerprint).id == read.id]
-    good = [key for key in of_this_id if is_good_minisign(read, document, read_minisign_key(key.fingerprint))]
-    if of_this_id and not good:
-        raise _RefusedError(EvidenceState.BAD, f"it fails under the key of {of_this_id[0].rule}, which has its ID")
-    if revoked := [key for key in good if key.fingerprint in policy.revoked_signers]:
+    keys = [key for key in policy.other_keys if key.scheme == read.scheme]
+    candidates = [key for key in keys if read_minisign_key(key.fingerprint).id == read.id]
+    verified = [key for key in candidates if is_good_minisign(read, document, read_minisign_key(key.fingerprint))]
+    if candidates and not verified:
+        raise _RefusedError(EvidenceState.BAD, f"it fails under the key of {candidates[0].rule}, which has its ID")
+    if revoked := [key for key in verified if key.fingerprint in policy.revoked_signers]:
         raise _RefusedError(
             EvidenceState.KEY_REVOKED, f"{policy.path} names the key as revoked", signer=revoked[0].fingerprint
         )
-    found: list[_Trust] = []
-    refusals: list[_RefusedError] = []
-    for key in good:
-        _sort(_in_time(key, now), _trust_of(key), found, refusals)
-    return _at_least_one(found, refusals, policy)
+    accepted: list[_Trust] = []
+    rejections: list[_RefusedError] = []
+    for key in verified:
+        _sort(_in_time(key, now), _trust_of(key), accepted, rejections)
+    return _at_least_one(accepted, rejections, policy)
 
 
 def _sort(refusal: _RefusedError | None, trust: _Trust, found: list[_Trust], refusals: list[_RefusedError]) -> None:
@@ -189,13 +183,13 @@ def _in_time(key: OtherKey, now: datetime) -> _RefusedError | None:
 
 
 def _allowed(line: AllowedSigner, place: str, signer: str, now: datetime) -> _RefusedError | None:
-    """Why a line of a list of allowed signers lets nothing count; None when it does."""
+    """Return the reason an allowed signers line rejects the signature, or None if it accepts it."""
     if not line.serves(NAMESPACE):
-        why = f'{place} has the key, and not the namespace: namespaces="{NAMESPACE}"'
-        return _RefusedError(EvidenceState.NO_KNOWN_KEY, why)
+        reason = f'{place} has the key, and not the namespace: namespaces="{NAMESPACE}"'
+        return _RefusedError(EvidenceState.NO_KNOWN_KEY, reason)
     if not signer or not line.names(signer):
-        who = f"“{signer}”" if signer else "who signs, which the file does not say"
-        return _RefusedError(EvidenceState.NO_KNOWN_KEY, f"{place} has the key, and does not name {who}")
+        principal = f"“{signer}”" if signer else "who signs, which the file does not say"
+        return _RefusedError(EvidenceState.NO_KNOWN_KEY, f"{place} has the key, and does not name {principal}")
     if line.begins_later(now):
         return _RefusedError(
             EvidenceState.KEY_NOT_YET_VALID, f"{place} lets it sign from {line.valid_after:%Y-%m-%d} on"
@@ -206,12 +200,12 @@ def _allowed(line: AllowedSigner, place: str, signer: str, now: datetime) -> _Re
 
 
 def _marked(record: Approval, verdict: DocumentVerdict, trusts: tuple[tuple[_Trust, ...], ...]) -> Approval:
-    """The record with the signature, where each policy lets the key speak of its provider."""
-    chosen = [next((trust for trust in own if trust.speaks_of(record.address)), None) for own in trusts]
-    rules = [trust.place for trust in chosen if trust is not None]
-    if len(rules) < len(chosen) or verdict.scheme is None:
+    """Attach the signature if every policy trusts the key for the record's provider."""
+    matches = [next((rule for rule in layer_rules if rule.speaks_of(record.address)), None) for layer_rules in trusts]
+    rules = [rule.place for rule in matches if rule is not None]
+    if len(rules) < len(matches) or verdict.scheme is None:
         return record
-    owner = next((trust.owner for trust in chosen if trust is not None and trust.owner), "")
+    owner = next((rule.owner for rule in matches if rule is not None and rule.owner), "")
     signature = ApprovalSignature(
         scheme=verdict.scheme,
         signer=verdict.signer,

@@ -1,4 +1,4 @@
-"""Versions of providers at two registries as JSON, `lockwarden.registries/1`."""
+"""JSON output of `compare-registries` (`lockwarden.registries/1`)."""
 
 from __future__ import annotations
 
@@ -25,20 +25,19 @@ from lockwarden.core.review.verdicts.rules import Verdict
 
 
 class AtRegistryJson(Struct, frozen=True, kw_only=True):
-    """What one registry says of the version."""
+    """One registry's response for the provider version."""
 
     host: str
     outcome: Outcome
     detail: str
-    """Why there is no answer; may be empty."""
+    """Why the query returned no result. May be empty."""
     platforms: list[str] | None
-    """Null where it does not say."""
+    """Null if the registry does not list platforms."""
     signers: list[HexDigits]
-    """Fingerprints of the primary keys whose signatures count."""
+    """Fingerprints of the primary keys with accepted signatures."""
 
     @classmethod
     def of(cls, at: AtRegistry) -> Self:
-        """One registry."""
         return cls(
             host=at.host,
             outcome=at.outcome,
@@ -49,17 +48,16 @@ class AtRegistryJson(Struct, frozen=True, kw_only=True):
 
 
 class ComparedPackageJson(Struct, frozen=True, kw_only=True):
-    """The packages of one platform at both."""
+    """Comparison of one platform's package at both registries."""
 
     platform: str
     standing: PackageComparison
     first: list[str]
-    """The zh hashes at the first registry; more than one only where it contradicts itself."""
+    """The zh hashes at the first registry. More than one means that the registry is inconsistent."""
     second: list[str]
 
     @classmethod
     def of(cls, compared: ComparedPackage) -> Self:
-        """One platform."""
         return cls(
             platform=str(compared.platform),
             standing=compared.standing,
@@ -69,18 +67,17 @@ class ComparedPackageJson(Struct, frozen=True, kw_only=True):
 
 
 class MovedHashJson(Struct, frozen=True, kw_only=True):
-    """A locked hash, and what it is at each of both."""
+    """A locked hash and its verdict at each registry."""
 
     hash: str
     line: int
     first: Verdict
     second: Verdict
     standing: Likeness
-    """Whether it stands for the same bytes at both: confirmed at both, or of a package that both list."""
+    """Whether the hash identifies the same package at both registries: both confirm it, or both list its package."""
 
     @classmethod
     def of(cls, moved: MovedHash) -> Self:
-        """One hash."""
         return cls(
             hash=moved.locked.hash.text,
             line=moved.locked.line,
@@ -94,14 +91,14 @@ class RegistryComparisonJson(Struct, frozen=True, kw_only=True):
     """One locked version at two registries."""
 
     address: str
-    """As it is locked."""
+    """The provider address in the lock file."""
     version: str
     exit_code: ExitCode
-    """0 the same at both, 1 not the same, 3 could not be told."""
+    """0: identical. 1: different. 3: incomplete."""
     first: AtRegistryJson
     second: AtRegistryJson
     there: Likeness
-    """Whether both have the version."""
+    """Whether both registries have the version."""
     platforms: Likeness
     signers: Likeness
     packages: list[ComparedPackageJson]
@@ -109,7 +106,6 @@ class RegistryComparisonJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, compared: RegistryComparison) -> Self:
-        """One provider."""
         return cls(
             address=str(compared.locked),
             version=str(compared.version),
@@ -130,12 +126,12 @@ class ComparedFileJson(Struct, frozen=True, kw_only=True):
     path: str
     comparisons: list[RegistryComparisonJson]
     passed_over: list[str]
-    """Providers of other registries than those that are compared."""
+    """Providers skipped because they belong to other registries."""
     problems: list[ProblemJson]
 
     @classmethod
     def of(cls, file: ComparedFile, problems: Iterable[FileProblem] = ()) -> Self:
-        """One file; `problems` tell why it cannot be read."""
+        """Convert a compared file. `problems` are its read errors."""
         return cls(
             path=file.path,
             comparisons=[RegistryComparisonJson.of(comparison) for comparison in file.comparisons],
@@ -145,16 +141,17 @@ class ComparedFileJson(Struct, frozen=True, kw_only=True):
 
 
 class RegistriesJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden compare-registries --format json` writes. Members may be added; none is removed or changes its
-    meaning within version 1."""
+    """Output of `lockwarden compare-registries --format json`.
+
+    Within version 1, fields may be added but are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.registries/1"] = "lockwarden.registries/1"
     tool: ToolJson
     exit_code: ExitCode
-    """0 the same at both, 1 not the same, 2 a lock file cannot be read, 3 something could not be asked."""
+    """0: identical. 1: different. 2: unreadable lock file. 3: incomplete."""
     lock_files: list[ComparedFileJson]
 
 
 def json_registries(files: Iterable[ComparedFileJson], exit_code: ExitCode, *, version: str) -> str:
-    """The files of a run as one JSON object."""
     return json_text(RegistriesJson(tool=ToolJson(version=version), exit_code=exit_code, lock_files=list(files)))

@@ -1,4 +1,4 @@
-"""Versions of providers at two registries as Markdown: a table, and below it what does not hold."""
+"""Markdown output of `compare-registries`: a table followed by the differences."""
 
 from __future__ import annotations
 
@@ -19,13 +19,12 @@ _MOST_LINES = 2_000
 
 
 def markdown_registries(files: Iterable[ComparedFile]) -> str:
-    """All files."""
     return "".join(f"{line}\n" for file in files for line in _of_file(file))
 
 
 def _of_file(file: ComparedFile) -> Iterator[str]:
-    words = IN_WORDS[file.exit_code] if file.comparisons else "nothing was compared"
-    yield f"### {code(file.path)}: {words}"
+    status = IN_WORDS[file.exit_code] if file.comparisons else "nothing was compared"
+    yield f"### {code(file.path)}: {status}"
     yield ""
     if not file.comparisons:
         return
@@ -39,18 +38,18 @@ def _of_file(file: ComparedFile) -> Iterator[str]:
     for comparison in file.comparisons:
         yield _row(comparison)
     yield ""
-    told = [line for comparison in file.comparisons for line in _details(comparison)]
-    yield from told[:_MOST_LINES]
-    if len(told) > _MOST_LINES:
-        yield f"- {len(told) - _MOST_LINES} more lines are left out"
-    if told:
+    details = [line for comparison in file.comparisons for line in _details(comparison)]
+    yield from details[:_MOST_LINES]
+    if len(details) > _MOST_LINES:
+        yield f"- {len(details) - _MOST_LINES} more lines are left out"
+    if details:
         yield ""
 
 
 def _row(compared: RegistryComparison) -> str:
-    same = sum(package.standing is PackageComparison.SAME_BYTES for package in compared.packages)
-    held = sum(hash_.standing is Likeness.SAME for hash_ in compared.hashes)
-    packages = f"{same} of {len(compared.packages)} the same bytes" if compared.packages else "?"
+    identical_packages = sum(package.standing is PackageComparison.SAME_BYTES for package in compared.packages)
+    matching_hashes = sum(hash_.standing is Likeness.SAME for hash_ in compared.hashes)
+    packages = f"{identical_packages} of {len(compared.packages)} the same bytes" if compared.packages else "?"
     return table_row(
         (
             code(str(compared.locked)),
@@ -58,7 +57,7 @@ def _row(compared: RegistryComparison) -> str:
             f"{MARKS[compared.platforms]} {compared.platforms.label}",
             f"{MARKS[compared.signers]} {compared.signers.label}",
             packages,
-            f"{held} of {len(compared.hashes)} hold at both",
+            f"{matching_hashes} of {len(compared.hashes)} hold at both",
         )
     )
 

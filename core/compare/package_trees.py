@@ -1,4 +1,4 @@
-"""Provider packages, member by member, to be compared: read from their central directory, and never unpacked."""
+"""List the files in a provider package for comparison, without extracting it."""
 
 from __future__ import annotations
 
@@ -26,12 +26,10 @@ from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import Hash, zh_of_digest
 
 _MAX_TEXTS: Final = 32 * 1024 * 1024
-"""Bytes of all members of one package whose text is kept to be compared."""
+"""Per-package limit on file content retained for diffs."""
 
 
 class LookedInto(Struct, frozen=True, kw_only=True):
-    """One package, and its members."""
-
     zh: Hash
     size: int
     facts: ArchiveFacts
@@ -39,29 +37,31 @@ class LookedInto(Struct, frozen=True, kw_only=True):
 
 
 def look_into(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda: False) -> LookedInto:
-    """The members of an open archive whose bytes have this `zh`. It blocks.
+    """List the files of an open archive whose hash is `zh`. Blocking.
 
-    Raises ArchiveError when it is no archive that every reader reads alike, or when `stop` said so in the middle.
+    Raises ArchiveError if the archive is invalid or ambiguous, or if `stop` cancels the read.
     """
     limits, log = ArchiveLimits(), OddityLog()
     size = os.fstat(file).st_size
     facts = inspect_open_archive(file, limits=limits, stop=stop)
     opened = open_archive(file, size, limits, log)
-    fatal = next((each.message for each in (*facts.oddities, *log.oddities()) if each.fatal), "")
+    fatal = next((anomaly.message for anomaly in (*facts.oddities, *log.oddities()) if anomaly.fatal), "")
     if fatal:
         raise ArchiveError(f"its members cannot be listed: {fatal}", code=ArchiveFault.WRONG_DATA)
-    programs = frozenset(root_executables(opened.members))
+    executables = frozenset(root_executables(opened.members))
     budget = UnpackBudget(
         max_size=limits.unpacked_size, max_ratio=limits.ratio, ratio_floor=limits.ratio_floor, stop=stop
     )
     files: dict[str, PackageFile] = {}
-    texts = _MAX_TEXTS
+    remaining_bytes = _MAX_TEXTS
     try:
-        for placed in opened.placed:
-            path = _unique(placed.member.name.decode("utf-8", "surrogateescape"), files)
-            made = _member(file, placed, budget, log, program=path in programs, keep=min(MAX_TEXT, texts))
-            texts -= len(made.content or b"")
-            files[path] = made
+        for entry in opened.placed:
+            path = _unique(entry.member.name.decode("utf-8", "surrogateescape"), files)
+            package_file = _member(
+                file, entry, budget, log, program=path in executables, keep=min(MAX_TEXT, remaining_bytes)
+            )
+            remaining_bytes -= len(package_file.content or b"")
+            files[path] = package_file
     except MemberError as error:
         raise ArchiveError(f"its members cannot be listed: {error.message}", code=ArchiveFault.WRONG_DATA) from error
     except ReadingStoppedError as error:
@@ -70,37 +70,37 @@ def look_into(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda:
 
 
 def _unique(path: str, files: dict[str, PackageFile]) -> str:
-    """The name of a member; one that comes again is a member of its own."""
-    found, number = path, 1
-    while found in files:
+    """Add a suffix to a repeated name so that duplicate entries stay separate."""
+    candidate, number = path, 1
+    while candidate in files:
         number += 1
-        found = f"{path} (member {number} of this name)"
-    return found
+        candidate = f"{path} (member {number} of this name)"
+    return candidate
 
 
 def _member(
     file: int, placed: Placed, budget: UnpackBudget, log: OddityLog, *, program: bool, keep: int
 ) -> PackageFile:
-    digest, size, head, kept = hashlib.sha256(), 0, b"", bytearray()
-    for piece in content_of(file, placed, budget, log):
-        digest.update(piece)
-        size += len(piece)
-        head = head or piece[:HEAD]
+    digest, size, head, content = hashlib.sha256(), 0, b"", bytearray()
+    for chunk in content_of(file, placed, budget, log):
+        digest.update(chunk)
+        size += len(chunk)
+        head = head or chunk[:HEAD]
         if size <= keep:
-            kept += piece
+            content += chunk
     return PackageFile(
         digest=digest.hexdigest(),
         size=size,
-        content=bytes(kept) if size <= keep else None,
+        content=bytes(content) if size <= keep else None,
         mode=placed.member.permissions,
         program=program_kind(head) if program else "",
     )
 
 
 def look_into_path(path: Path, name: str) -> LookedInto:
-    """The members of an archive on disk, which is read once into a private copy. It blocks.
+    """List the files of an archive on disk, working on a private copy. Blocking.
 
-    Raises ArchiveError as `look_into` does, and OSError.
+    Raises OSError, or ArchiveError as `inspect_package_tree` does.
     """
     with OpenFile(path, follow=True) as file:
         if not file.regular:

@@ -1,5 +1,6 @@
-"""One version of a provider at two origin registries: which packages are the same bytes, who signed, and what of a lock
-file holds at the other one. It says whether both are the same, never that either is right.
+"""Compare the packages, signers and locked hashes of a provider version at two origin registries.
+
+Agreement does not prove that either registry is correct.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ from lockwarden.core.values.versions import Version
 
 
 class PackageComparison(LabelledEnum):
-    """How the package of one platform at one registry stands to that at the other."""
+    """The result of comparing one platform's package at both registries."""
 
     SAME_BYTES = "same bytes", "same bytes"
     SAME_CONTENT = "same content in another archive", "same content in another archive"
@@ -38,7 +39,7 @@ class PackageComparison(LabelledEnum):
 
 
 class Likeness(LabelledEnum):
-    """How something stands at the one registry to the same at the other."""
+    """Whether a property is the same at both registries."""
 
     SAME = "same", "same"
     OTHER = "other", "other"
@@ -49,46 +50,46 @@ _DIFFERENT: Final = frozenset(PackageComparison) - {PackageComparison.SAME_BYTES
 
 
 class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
-    """What one registry says of the version, and what its packages were found to be."""
+    """A provider version as observed at one registry."""
 
     review: ProviderReview
-    """Of the locked hashes by the audit of this registry alone, held against no policy."""
+    """Review of the locked hashes against this registry alone, without a policy."""
 
     @property
     def host(self) -> str:
-        """The registry's name."""
         return self.review.address.hostname.display
 
     @cached_property
     def answer(self) -> SourceAnswer | None:
-        """What it answered; None where it was not asked."""
+        """The registry's result, or None if it was not queried."""
         return None if self.review.audit is None else self.review.audit.origin
 
     @property
     def outcome(self) -> Outcome:
-        """How asking it ended."""
         return Outcome.NOT_ASKED if self.answer is None else self.answer.outcome
 
     @property
     def detail(self) -> str:
-        """Why it gave no answer, or what it has not."""
+        """Why the query failed, or what was not found."""
         return "it is not among the sources" if self.answer is None else self.answer.detail
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """Every platform of the version; None where it does not say."""
+        """The version's platforms, or None if the registry does not list them."""
         return None if self.answer is None else self.answer.platforms
 
     @cached_property
     def signers(self) -> frozenset[str]:
-        """Fingerprints of the keys whose signatures over its list count."""
+        """Fingerprints of the keys with accepted signatures on the checksums."""
         return frozenset(
-            seen.fingerprint for _, seen in self._observations if isinstance(seen, SignedBy) and seen.vouches
+            observation.fingerprint
+            for _, observation in self._observations
+            if isinstance(observation, SignedBy) and observation.vouches
         )
 
     @cached_property
     def zh(self) -> Mapping[Platform, frozenset[Hash]]:
-        """The `zh` of each platform's package, by its list and by what was downloaded."""
+        """The listed and computed `zh` hashes for each platform."""
         return self._by_platform(ZH, (SignedBy, ReportedByRegistry, ComputedLocally))
 
     @cached_property
@@ -97,11 +98,16 @@ class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
         return self._by_platform(H1, (ComputedLocally,))
 
     def _by_platform(self, scheme: str, kinds: tuple[type[Observation], ...]) -> Mapping[Platform, frozenset[Hash]]:
-        found: defaultdict[Platform, set[Hash]] = defaultdict(set)
-        for hash_, seen in self._observations:
-            if hash_.scheme == scheme and isinstance(seen, kinds) and seen.vouches and seen.platform is not None:
-                found[seen.platform].add(hash_)
-        return {platform: frozenset(hashes) for platform, hashes in found.items()}
+        grouped: defaultdict[Platform, set[Hash]] = defaultdict(set)
+        for hash_, observation in self._observations:
+            if (
+                hash_.scheme == scheme
+                and isinstance(observation, kinds)
+                and observation.vouches
+                and observation.platform is not None
+            ):
+                grouped[observation.platform].add(hash_)
+        return {platform: frozenset(hashes) for platform, hashes in grouped.items()}
 
     @property
     def _observations(self) -> Iterable[tuple[Hash, Observation]]:
@@ -109,27 +115,27 @@ class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
 
 
 class ComparedPackage(Struct, frozen=True, kw_only=True):
-    """The packages of one platform at both."""
+    """Comparison of one platform's package at both registries."""
 
     platform: Platform
     standing: PackageComparison
     first: frozenset[Hash]
-    """The `zh` at the first registry; none where that is not known."""
+    """The `zh` hashes at the first registry. Empty if unknown."""
     second: frozenset[Hash]
 
 
 class MovedHash(Struct, frozen=True, kw_only=True):
-    """A locked hash, and what it is at each of both."""
+    """A locked hash and its verdict at each registry."""
 
     locked: LockedHash
     first: Verdict
     second: Verdict
     same_package: bool = False
-    """Whether it is of a package of the one registry, downloaded, that the other one lists as well."""
+    """Whether the hash was computed from a package that one registry served and the other also lists."""
 
     @property
     def standing(self) -> Likeness:
-        """Whether it stands for the same bytes at both: then it still holds after a move."""
+        """Whether the hash identifies the same package at both registries, and so survives a migration."""
         if self.same_package:
             return Likeness.SAME
         if Verdict.UNCHECKED in {self.first, self.second}:
@@ -144,13 +150,12 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
     first: AtRegistry
     second: AtRegistry
     locked: ProviderAddress
-    """Under which address it stands in the lock file."""
+    """The provider address in the lock file."""
     hashes: tuple[MovedHash, ...]
-    """The locked ones, in their order."""
+    """The locked hashes, in file order."""
 
     @property
     def version(self) -> Version:
-        """Which version."""
         return self.first.review.entry.version
 
     @property
@@ -177,11 +182,11 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def packages(self) -> tuple[ComparedPackage, ...]:
-        """The packages of every platform that either has, by name."""
+        """Comparisons for every platform at either registry, sorted by name."""
         if self.there is not Likeness.SAME:
             return ()
-        known = (each for side in (self.first, self.second) for each in (*(side.platforms or ()), *side.zh))
-        return tuple(self._package(each) for each in sorted(set(known)))
+        platforms = (platform for side in (self.first, self.second) for platform in (*(side.platforms or ()), *side.zh))
+        return tuple(self._package(platform) for platform in sorted(set(platforms)))
 
     def _package(self, platform: Platform) -> ComparedPackage:
         first, second = (side.zh.get(platform, frozenset()) for side in (self.first, self.second))
@@ -193,10 +198,10 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
         if first and second:
             if first == second:
                 return PackageComparison.SAME_BYTES
-            mine, theirs = (side.h1.get(platform) for side in (self.first, self.second))
-            if mine is None or theirs is None:
+            first_h1, second_h1 = (side.h1.get(platform) for side in (self.first, self.second))
+            if first_h1 is None or second_h1 is None:
                 return PackageComparison.OTHER_ARCHIVE
-            return PackageComparison.SAME_CONTENT if mine == theirs else PackageComparison.OTHER_CONTENT
+            return PackageComparison.SAME_CONTENT if first_h1 == second_h1 else PackageComparison.OTHER_CONTENT
         if platform not in (self.first.platforms or {platform}):
             return PackageComparison.ONLY_SECOND
         if platform not in (self.second.platforms or {platform}):
@@ -205,22 +210,21 @@ class RegistryComparison(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def exit_code(self) -> ExitCode:
-        """Whether it is the same at both, differs, or could not be told."""
-        standings = (self.there, self.platforms, self.signers)
-        differs = Likeness.OTHER in standings or any(package.standing in _DIFFERENT for package in self.packages)
+        results = (self.there, self.platforms, self.signers)
+        differs = Likeness.OTHER in results or any(package.standing in _DIFFERENT for package in self.packages)
         differs = differs or any(hash_.standing is Likeness.OTHER for hash_ in self.hashes)
-        is_open = Likeness.UNKNOWN in standings or any(
+        is_incomplete = Likeness.UNKNOWN in results or any(
             package.standing is PackageComparison.UNKNOWN for package in self.packages
         )
-        is_open = is_open or any(hash_.standing is Likeness.UNKNOWN for hash_ in self.hashes)
-        return code_for(objected=differs, incomplete=is_open)
+        is_incomplete = is_incomplete or any(hash_.standing is Likeness.UNKNOWN for hash_ in self.hashes)
+        return code_for(objected=differs, incomplete=is_incomplete)
 
 
 def compare_registries(first: ProviderReview, second: ProviderReview, locked: ProviderAddress) -> RegistryComparison:
-    """Compare one entry by the audits of both registries; both reviews are of the same hashes."""
+    """Compare two reviews of the same locked hashes, one from each registry."""
     rows = [{row.hash: row for row in provider.rows if row.locked} for provider in (first, second)]
     sides = (AtRegistry(review=first), AtRegistry(review=second))
-    listed = [frozenset(hash_ for each in side.zh.values() for hash_ in each) for side in sides]
+    listed = [frozenset(hash_ for zh_hashes in side.zh.values() for hash_ in zh_hashes) for side in sides]
     hashes = {hash_.hash: hash_ for hash_ in first.entry.hashes}
     return RegistryComparison(
         first=sides[0],
@@ -242,24 +246,24 @@ def _package_of(row: HashRow) -> frozenset[Hash]:
     """The archives that a confirmed `h1` was computed from."""
     if row.verdict is not Verdict.CONFIRMED or row.hash.scheme != H1:
         return frozenset()
-    seen = (
+    computed = (
         observation
         for observation in row.observations
         if isinstance(observation, ComputedLocally) and observation.vouches
     )
-    return frozenset(each.package_zh for each in seen if each.package_zh is not None)
+    return frozenset(observation.package_zh for observation in computed if observation.package_zh is not None)
 
 
 class ComparedFile(Struct, frozen=True, kw_only=True):
-    """One lock file, each provider of it at two registries."""
+    """Registry comparisons for the providers in one lock file."""
 
     path: str
     comparisons: tuple[RegistryComparison, ...]
     passed_over: tuple[ProviderAddress, ...]
-    """Providers of other registries than those that are compared."""
+    """Providers that belong to other registries."""
 
     @property
     def exit_code(self) -> ExitCode:
-        """The worst of all; incomplete where nothing was compared."""
+        """The most severe exit code, or INCOMPLETE if nothing was compared."""
         codes = [comparison.exit_code for comparison in self.comparisons]
         return worst(codes) if codes else ExitCode.INCOMPLETE

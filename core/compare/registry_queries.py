@@ -1,4 +1,4 @@
-"""Asks two origin registries about the same versions, and compares what they say and give out."""
+"""Query two origin registries for the same provider versions and compare the results."""
 
 from __future__ import annotations
 
@@ -21,20 +21,17 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import Loaded
 
 _MOST_HOSTS: Final = 2
-"""A comparison is of two."""
 
 
 class ComparedRegistries(Struct, frozen=True, kw_only=True):
-    """Which registries are compared."""
-
     first: Hostname | None
-    """None for the one that each provider is locked under."""
+    """None means each provider's own registry."""
     second: Hostname
     every: bool = False
-    """Whether providers of other registries are looked for there as well."""
+    """Whether to also compare providers locked under other registries."""
 
     def of(self, address: ProviderAddress) -> tuple[ProviderAddress, ProviderAddress] | None:
-        """Both addresses of a provider; None for one that is not compared."""
+        """Return the provider's address at each registry, or None to skip it."""
         first = address.hostname if self.first is None else self.first
         if first == self.second or not (self.every or address.hostname in {first, self.second}):
             return None
@@ -42,29 +39,34 @@ class ComparedRegistries(Struct, frozen=True, kw_only=True):
 
 
 def registries_from(hosts: Sequence[str]) -> ComparedRegistries:
-    """Those that were named: none for both default ones, one to compare each provider's own with. Raises InputError."""
-    named = [Hostname.parse(host) for host in hosts]
-    if len(named) > _MOST_HOSTS:
-        raise InputError(f"two registries are compared, and {len(named)} were named", hint="name one or two of them")
-    if not named:
+    """Select the registries to compare. Raises InputError.
+
+    No host selects both default registries. A single host is compared with each provider's own registry.
+    """
+    hostnames = [Hostname.parse(host) for host in hosts]
+    if len(hostnames) > _MOST_HOSTS:
+        raise InputError(
+            f"two registries are compared, and {len(hostnames)} were named", hint="name one or two of them"
+        )
+    if not hostnames:
         return ComparedRegistries(first=Hostname.parse(OPENTOFU_REGISTRY), second=Hostname.parse(TERRAFORM_REGISTRY))
-    if len(named) == 1:
-        return ComparedRegistries(first=None, second=named[0])
-    if named[0] == named[1]:
-        raise InputError(f"{named[0]} is always the same as itself", hint="name two different registries")
-    return ComparedRegistries(first=named[0], second=named[1], every=True)
+    if len(hostnames) == 1:
+        return ComparedRegistries(first=None, second=hostnames[0])
+    if hostnames[0] == hostnames[1]:
+        raise InputError(f"{hostnames[0]} is always the same as itself", hint="name two different registries")
+    return ComparedRegistries(first=hostnames[0], second=hostnames[1], every=True)
 
 
 async def compare_files(
     files: Iterable[LockFile], registries: ComparedRegistries, options: AuditOptions, runtime: Runtime, report: Report
 ) -> tuple[ComparedFile, ...]:
-    """Compare every provider of some lock files at both registries; no policy has a say, and no mirror is asked.
+    """Compare every locked provider at both registries, ignoring policies and mirrors.
 
-    Raises ToolError when a program is missing that a registry needs.
+    Raises ToolError if a required executable is missing.
     """
-    given = tuple(files)
+    lock_files = tuple(files)
     sides: list[Loaded] = []
-    for number, lock_file in enumerate(given):
+    for number, lock_file in enumerate(lock_files):
         pairs = [(entry, registries.of(entry.address)) for entry in lock_file.providers]
         for side in (0, 1):
             entries = tuple(_at(entry, pair[side]) for entry, pair in pairs if pair is not None)
@@ -75,11 +77,11 @@ async def compare_files(
                     problems=(),
                 )
             )
-    only = replace(options, sources=(ORIGINS,), base="")
-    result = await audit_files(sides, only, runtime, report)
+    origin_options = replace(options, sources=(ORIGINS,), base="")
+    result = await audit_files(sides, origin_options, runtime, report)
     reviews = {file.path: file.review for file in result.files}
     compared = []
-    for number, lock_file in enumerate(given):
+    for number, lock_file in enumerate(lock_files):
         first, second = (reviews[f"{number} {side}"] for side in (0, 1))
         both = zip(first.providers if first else (), second.providers if second else (), strict=True)
         locked = [provider.address for provider in lock_file.providers if registries.of(provider.address) is not None]

@@ -1,4 +1,4 @@
-"""Looks among the packages and facts that earlier runs kept for what a lock file remembers and nobody gives out now."""
+"""Search the cache for packages that a lock file references but no source serves any more."""
 
 from __future__ import annotations
 
@@ -34,16 +34,14 @@ from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import H1, ZH, Hash
 
 _MOST: Final = 20
-"""Old packages that are compared in one run."""
 
 
 async def find_rereleases(
     reviews: Iterable[Review], options: AuditOptions, runtime: Runtime, journal: Sequence[JournalLine] = ()
 ) -> tuple[Rerelease, ...]:
-    """Every package that is kept, or that a journal of backfills knows, of which a locked hash is that something speaks
-    against. Nobody is asked.
+    """Find cached or journaled packages that match unconfirmed locked hashes, without using the network.
 
-    None where nothing is kept, or where all is to be had anew, and there is no journal.
+    The result is empty if there is no backfill journal and the cache is unavailable or disabled.
     """
     return await rereleases_of(
         (provider for review in reviews for provider in review.providers), options, runtime, journal
@@ -53,57 +51,57 @@ async def find_rereleases(
 async def rereleases_of(
     providers: Iterable[ProviderReview], options: AuditOptions, runtime: Runtime, journal: Sequence[JournalLine] = ()
 ) -> tuple[Rerelease, ...]:
-    """The same of some providers."""
-    wondered = [one for provider in providers if (one := wondered_at(provider)) is not None]
-    folder, state = (runtime.cache_folder, runtime.state_folder) if options.keep_cache else (None, None)
-    if not wondered or ((folder is None or state is None) and not journal):
+    """Like `find_rereleases`, for individual providers."""
+    candidates = [candidate for provider in providers if (candidate := wondered_at(provider)) is not None]
+    cache_dir, state_dir = (runtime.cache_folder, runtime.state_folder) if options.keep_cache else (None, None)
+    if not candidates or ((cache_dir is None or state_dir is None) and not journal):
         return ()
-    key = None if folder is None or state is None else UserKey.at(state / KEY_FILE)
-    seen = SeenReleases.at(folder, state)
-    async with PackageStore(folder, key=key, now=lambda: runtime.now().timestamp()) as store:
-        finder = _Finder(store, seen, journal)
-        h1s = frozenset(hash_ for each in wondered for hash_ in each.hashes if hash_.scheme == H1)
+    key = None if cache_dir is None or state_dir is None else UserKey.at(state_dir / KEY_FILE)
+    history = SeenReleases.at(cache_dir, state_dir)
+    async with PackageStore(cache_dir, key=key, now=lambda: runtime.now().timestamp()) as store:
+        finder = _Finder(store, history, journal)
+        h1s = frozenset(hash_ for entry in candidates for hash_ in entry.hashes if hash_.scheme == H1)
         finder.by_h1 = await finder.with_h1(h1s) if h1s else {}
-        told: dict[object, Rerelease] = {}
-        for each in wondered:
-            found = await finder.of(each, at_most=_MOST - len(told))
-            told |= {(rerelease.address, rerelease.version, rerelease.old): rerelease for rerelease in found}
-    return tuple(told.values())
+        rereleases: dict[object, Rerelease] = {}
+        for entry in candidates:
+            matches = await finder.of(entry, at_most=_MOST - len(rereleases))
+            rereleases |= {(rerelease.address, rerelease.version, rerelease.old): rerelease for rerelease in matches}
+    return tuple(rereleases.values())
 
 
 class _Finder:
-    """Looks in one store, into each package once."""
+    """Searches a package store, inspecting each package at most once."""
 
     def __init__(self, store: PackageStore, seen: SeenReleases | None, journal: Sequence[JournalLine]) -> None:
         self._store, self._seen, self._journal = store, seen, journal
         self._looked: dict[Hash, LookedInto | str | None] = {}
         self.by_h1: dict[Hash, tuple[Hash, ...]] = {}
-        """What is known of kept packages: the `zh` of those that have an `h1`."""
+        """Maps an `h1` to the `zh` hashes of known packages with that content."""
 
     async def with_h1(self, wanted: frozenset[Hash]) -> dict[Hash, tuple[Hash, ...]]:
-        """The `zh` of every package that has one of some `h1`, as the store or a journal knows it."""
-        known = await self._store.with_h1(wanted)
+        """Map each `h1` to the matching `zh` hashes in the store and the journal."""
+        cached = await self._store.with_h1(wanted)
         journaled = packages_with(self._journal, wanted)
-        return {h1: tuple(sorted({*known.get(h1, ()), *journaled.get(h1, ())})) for h1 in wanted}
+        return {h1: tuple(sorted({*cached.get(h1, ()), *journaled.get(h1, ())})) for h1 in wanted}
 
     async def of(self, wondered: Wondered, *, at_most: int) -> list[Rerelease]:
-        """The kept packages of one entry, or the first of them."""
-        today = given_out_today(wondered.provider)
-        olds: dict[Hash, list[Hash]] = {}
+        """Return up to `limit` earlier packages for one provider."""
+        current = given_out_today(wondered.provider)
+        old_packages: dict[Hash, list[Hash]] = {}
         for hash_ in wondered.hashes:
             for zh in (hash_,) if hash_.scheme == ZH else self.by_h1.get(hash_, ()):
-                if zh not in today:
-                    olds.setdefault(zh, []).append(hash_)
-        found: list[Rerelease] = []
-        for old, hashes in olds.items():
-            if len(found) >= at_most:
+                if zh not in current:
+                    old_packages.setdefault(zh, []).append(hash_)
+        rereleases: list[Rerelease] = []
+        for old, hashes in old_packages.items():
+            if len(rereleases) >= at_most:
                 break
-            known = await self._store.find(old)
-            seen = sightings(self._journal, old, wondered.provider.address, wondered.provider.entry.version)
-            if known is not None or seen:
-                made = self._made(wondered, old, known, tuple(hashes), seen)
-                found.append(made if known is None else await self._compared(made, wondered, known))
-        return found
+            cached = await self._store.find(old)
+            downloads = sightings(self._journal, old, wondered.provider.address, wondered.provider.entry.version)
+            if cached is not None or downloads:
+                rerelease = self._made(wondered, old, cached, tuple(hashes), downloads)
+                rereleases.append(rerelease if cached is None else await self._compared(rerelease, wondered, cached))
+        return rereleases
 
     def _made(
         self,
@@ -136,26 +134,26 @@ class _Finder:
         provider, old = wondered.provider, known.zh
         before = await self._look(old)
         if not isinstance(before, LookedInto):
-            why = before or "its bytes are not kept any more, only what is known of them"
-            return replace(made, why_not=why)
-        today = given_out_today(provider)
-        looked = {zh: await self._look(zh) for zh in nearest(known.size, today)}
-        trees = {zh: each for zh, each in looked.items() if isinstance(each, LookedInto)}
-        new = most_like(before.tree, ((zh, each.tree) for zh, each in trees.items()))
+            reason = before or "its bytes are not kept any more, only what is known of them"
+            return replace(made, why_not=reason)
+        current = given_out_today(provider)
+        inspected = {zh: await self._look(zh) for zh in nearest(known.size, current)}
+        trees = {zh: package for zh, package in inspected.items() if isinstance(package, LookedInto)}
+        new = most_like(before.tree, ((zh, package.tree) for zh, package in trees.items()))
         if new is None:
             return replace(made, why_not="no package of today is kept to compare it with")
         after = trees[new]
         return replace(
             made,
             new=new,
-            platform=today[new].platform,
+            platform=current[new].platform,
             relation=PackageRelation.of(old, new, before.facts.h1_directory, after.facts.h1_directory),
             diff=package_diff(before.tree, after.tree),
             why_not="",
         )
 
     async def _look(self, zh: Hash) -> LookedInto | str | None:
-        """The members of a kept package; a clause why they cannot be told, None where it is not kept."""
+        """Return a cached package's files, an error message if it is unreadable, or None if it is not cached."""
         if zh not in self._looked:
             try:
                 self._looked[zh] = await self._store.read(zh, lambda file, stop: look_into(file, zh, str(zh), stop))

@@ -1,4 +1,4 @@
-"""Versions of providers at two registries, as lines of plain text; whoever shows them reveals them."""
+"""Text output of `compare-registries`. The caller must escape control characters."""
 
 from __future__ import annotations
 
@@ -29,7 +29,6 @@ IN_WORDS: Final = {
 
 
 def registry_lines(files: Iterable[ComparedFile]) -> Iterator[str]:
-    """All files, each provider of them with what is the same and what is not."""
     for number, file in enumerate(files):
         if number:
             yield ""
@@ -56,7 +55,6 @@ def _comparison(compared: RegistryComparison) -> Iterator[str]:
 
 
 def outcome_line(at: AtRegistry) -> str:
-    """Whether one registry has the version, and why that is not known."""
     detail = f": {at.detail}" if at.detail else ""
     match at.outcome:
         case Outcome.ANSWERED:
@@ -68,22 +66,20 @@ def outcome_line(at: AtRegistry) -> str:
 
 
 def platforms_line(compared: RegistryComparison) -> str:
-    """Whether both have the same platforms."""
     first, second = compared.first.platforms or frozenset(), compared.second.platforms or frozenset()
     if compared.platforms is Likeness.SAME:
         return f"✓ the same {counted(len(first), 'platform')}"
     if compared.platforms is Likeness.UNKNOWN:
         return "? a registry does not say which platforms there are"
-    only = (
-        f"{host} alone has {platforms_named(more)}"
-        for host, more in ((compared.first.host, first - second), (compared.second.host, second - first))
-        if more
+    differences = (
+        f"{host} alone has {platforms_named(extra)}"
+        for host, extra in ((compared.first.host, first - second), (compared.second.host, second - first))
+        if extra
     )
-    return f"✗ other platforms: {'; '.join(only)}"
+    return f"✗ other platforms: {'; '.join(differences)}"
 
 
 def signers_line(compared: RegistryComparison) -> str:
-    """Whether the same keys signed at both."""
     first, second = (", ".join(sorted(registry.signers)) or "nobody" for registry in (compared.first, compared.second))
     if compared.signers is Likeness.SAME:
         return f"✓ the same signers: {first}" if compared.first.signers else "· signed at neither"
@@ -91,37 +87,33 @@ def signers_line(compared: RegistryComparison) -> str:
 
 
 def package_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iterator[str]:
-    """How many packages are the same, and which are not."""
-    for standing in PackageComparison:
-        if skip_same and standing is PackageComparison.SAME_BYTES:
+    for result in PackageComparison:
+        if skip_same and result is PackageComparison.SAME_BYTES:
             continue
-        found = [package.platform for package in compared.packages if package.standing is standing]
-        if found and standing not in {PackageComparison.ONLY_FIRST, PackageComparison.ONLY_SECOND}:
-            mark = _PACKAGE_MARKS.get(standing, "✗")
-            named = "" if standing is PackageComparison.SAME_BYTES else f": {platforms_named(found)}"
-            yield f"{mark} {counted(len(found), 'package')}, {standing.label}{named}"
+        platforms = [package.platform for package in compared.packages if package.standing is result]
+        if platforms and result not in {PackageComparison.ONLY_FIRST, PackageComparison.ONLY_SECOND}:
+            mark = _PACKAGE_MARKS.get(result, "✗")
+            suffix = "" if result is PackageComparison.SAME_BYTES else f": {platforms_named(platforms)}"
+            yield f"{mark} {counted(len(platforms), 'package')}, {result.label}{suffix}"
 
 
 def hash_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iterator[str]:
-    """Which locked hashes hold at both, and which do not."""
-    for standing in Likeness:
-        found = [hash_ for hash_ in compared.hashes if hash_.standing is standing]
-        if not found or (skip_same and standing is Likeness.SAME):
+    for result in Likeness:
+        hashes = [hash_ for hash_ in compared.hashes if hash_.standing is result]
+        if not hashes or (skip_same and result is Likeness.SAME):
             continue
-        if standing is Likeness.SAME:
-            yield f"✓ {counted(len(found), 'locked hash', 'locked hashes')}, the same bytes at both"
+        if result is Likeness.SAME:
+            yield f"✓ {counted(len(hashes), 'locked hash', 'locked hashes')}, the same bytes at both"
         else:
-            yield from (f"{MARKS[standing]} {hash_line(moved_hash, compared)}" for moved_hash in found)
+            yield from (f"{MARKS[result]} {hash_line(hash_, compared)}" for hash_ in hashes)
 
 
 def hash_line(moved: MovedHash, compared: RegistryComparison) -> str:
-    """One locked hash that does not hold at both."""
     verdicts = f"{moved.first} at {compared.first.host}, {moved.second} at {compared.second.host}"
     return f"{moved.locked.hash} (line {moved.locked.line}): {verdicts}"
 
 
 def platforms_named(platforms: Iterable[Platform]) -> str:
-    """Platforms by name, or the first of them and how many more there are."""
     names = [str(platform) for platform in sorted(platforms)]
     more = f" and {len(names) - _NAMED} more" if len(names) > _NAMED else ""
     return f"{', '.join(names[:_NAMED])}{more}"

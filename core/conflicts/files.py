@@ -1,6 +1,6 @@
-"""Lock files in conflict as a screen finds, audits, resolves and writes them.
+"""Find, audit, resolve and save conflicted lock files for the TUI.
 
-What does it is loaded when a lock file is looked at that no client could read: every other review opens without it.
+Imports are lazy so that reviews without a conflict start faster.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ if TYPE_CHECKING:
 
 
 class ConflictFilesOnDisk:
-    """Everything but `audited` blocks, and raises LockwardenError."""
+    """All methods except `audit_sides` are blocking and may raise LockwardenError."""
 
     def __init__(self, options: AuditOptions, runtime: Runtime, finder: StandardsFinder) -> None:
         self._options, self._place, self._finder = options, runtime, finder
 
     def find(self, path: Path) -> ConflictedLockFile | None:
-        """The sides that stand in a lock file; None where only one does."""
+        """Return the conflict in a lock file, or None if it has none."""
         from lockwarden.core.conflicts.loading import find_conflict
 
         reader, client = self._place.second_reader, self._options.client
@@ -40,7 +40,7 @@ class ConflictFilesOnDisk:
     async def audited(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
-        """The reviews of the sides, in their order, once all of their releases are audited."""
+        """Audit every side and return the reviews in side order."""
         from lockwarden.core.audit.batch import audit_files
         from lockwarden.core.conflicts.loading import sides_to_audit
         from lockwarden.core.workspace.lock_files import within_limits
@@ -53,13 +53,12 @@ class ConflictFilesOnDisk:
         return tuple(file.review for file in result.files if file.review is not None)
 
     def resolved(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: Choices) -> ResolvedFile:
-        """What becomes of the file."""
         from lockwarden.core.conflicts.loading import resolved
 
         return resolved(conflict, reviews, choices, self._options, self._place.second_reader)
 
     def save(self, made: ResolvedFile) -> None:
-        """Write it, unless the file on disk is no longer the one that was read."""
+        """Write the resolved file, unless it changed on disk since it was read."""
         from lockwarden.core.conflicts.loading import save_resolved
 
         save_resolved(made)

@@ -1,4 +1,4 @@
-"""What lock files of several sides are resolved to as JSON, `lockwarden.resolution/1`."""
+"""JSON output of `resolve` (`lockwarden.resolution/1`)."""
 
 from __future__ import annotations
 
@@ -24,14 +24,13 @@ from lockwarden.core.review.verdicts.rules import Verdict
 
 _LONGEST: Final = 1_000
 _ROOM: Final = 16_000_000
-"""Bytes, roughly, of the difference of one file."""
+"""Approximate limit per file."""
 
 
 def _bounded(lines: list[str]) -> list[str]:
-    """The lines that there is room for, and how many more there are."""
-    kept = Room(_ROOM).taken("lines", lines)
-    more = len(lines) - len(kept)
-    return [*kept, f"… ({more} more lines)"] if more else kept
+    included = Room(_ROOM).taken("lines", lines)
+    omitted = len(lines) - len(included)
+    return [*included, f"… ({omitted} more lines)"] if omitted else included
 
 
 class HunkJson(Struct, frozen=True, kw_only=True):
@@ -41,14 +40,13 @@ class HunkJson(Struct, frozen=True, kw_only=True):
     """The line of its first marker."""
     last: int
     ours: str
-    """What its markers call our side; whoever wrote the file chose it."""
+    """The conflict marker's label for our side. Untrusted text from the file."""
     theirs: str
     has_base: bool
-    """Whether it shows what both sides come from. That counts for nothing."""
+    """Whether the conflict includes the merge base. The base is ignored."""
 
     @classmethod
     def of(cls, hunk: Hunk) -> Self:
-        """One conflict."""
         return cls(
             first=hunk.first,
             last=hunk.last,
@@ -59,18 +57,17 @@ class HunkJson(Struct, frozen=True, kw_only=True):
 
 
 class SideJson(Struct, frozen=True, kw_only=True):
-    """One side that stands in the file."""
+    """One side of the conflict."""
 
     name: str
-    """`ours`, `theirs`, `block-2` and so on: what `--take` knows."""
+    """The name to pass to `--take`: `ours`, `theirs`, `block-2` and so on."""
     label: str
-    """What the merge calls it; may be empty."""
+    """The side's label in the merge. May be empty."""
     providers: int
-    """How many it locks."""
+    """Number of locked providers."""
 
     @classmethod
     def of(cls, side: ConflictSide) -> Self:
-        """One side."""
         return cls(name=side.name, label=shortened(side.label, _LONGEST), providers=len(side.lock_file.providers))
 
 
@@ -79,7 +76,7 @@ class SideHashJson(Struct, frozen=True, kw_only=True):
 
     hash: str
     line: int | None
-    """Line in the file as it lies on disk; where git's index was read, in the side."""
+    """Line in the file on disk, or in the side's own content if it was read from the Git index."""
     verdict: Verdict
     platforms: list[str]
     reasons: list[str]
@@ -87,7 +84,6 @@ class SideHashJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, row: HashRow) -> Self:
-        """One row of a side's review."""
         return cls(
             hash=row.hash.text,
             line=row.line,
@@ -98,7 +94,7 @@ class SideHashJson(Struct, frozen=True, kw_only=True):
 
 
 class CandidateJson(Struct, frozen=True, kw_only=True):
-    """What one side locks for a provider."""
+    """One side's entry for a provider."""
 
     side: str
     version: str
@@ -108,7 +104,6 @@ class CandidateJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, candidate: Candidate) -> Self:
-        """One side's block."""
         return cls(
             side=candidate.side,
             version=str(candidate.entry.version),
@@ -119,19 +114,18 @@ class CandidateJson(Struct, frozen=True, kw_only=True):
 
 
 class LeftOutHashJson(Struct, frozen=True, kw_only=True):
-    """A hash that some side has and the resolved entry has not."""
+    """A hash from one of the sides that is omitted from the resolved entry."""
 
     hash: str
     sides: list[str]
     verdict: Verdict
-    """For the version that is taken."""
+    """The verdict for the selected version."""
     other_version: bool
-    """Whether only sides with another version have it."""
+    """Whether the hash occurs only on sides that lock a different version."""
     reasons: list[str]
 
     @classmethod
     def of(cls, left: LeftOutHash) -> Self:
-        """One hash."""
         return cls(
             hash=left.row.hash.text,
             sides=list(left.sides),
@@ -142,24 +136,23 @@ class LeftOutHashJson(Struct, frozen=True, kw_only=True):
 
 
 class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
-    """One provider of which the sides do not say the same."""
+    """A provider whose entries conflict."""
 
     address: str
     sides: list[CandidateJson]
     version: str
-    """The one that is taken."""
+    """The selected version."""
     why: str
     resolved: bool
-    """False where nothing of it is confirmed, so that nothing is written."""
+    """False if no hash is confirmed, in which case the file is not written."""
     constraints: str
     hashes: list[str]
-    """What the resolved entry locks; all of it is confirmed."""
+    """The hashes of the resolved entry. All are confirmed."""
     left_out: list[LeftOutHashJson]
     notes: list[str]
 
     @classmethod
     def of(cls, provider: ResolvedProvider) -> Self:
-        """One provider."""
         entry = provider.entry
         return cls(
             address=str(provider.address),
@@ -169,7 +162,7 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
             resolved=entry is not None,
             constraints="" if entry is None else entry.constraints,
             hashes=[] if entry is None else hashes_json(entry.hash_set),
-            left_out=[LeftOutHashJson.of(out_hash) for out_hash in provider.left_out],
+            left_out=[LeftOutHashJson.of(omitted) for omitted in provider.left_out],
             notes=list(provider.notes),
         )
 
@@ -179,65 +172,66 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
 
     path: str
     conflict: ConflictKind | None
-    """How several sides came into it; null where only one stands there, or it cannot be read."""
+    """The kind of conflict. Null if the file has none or is unreadable."""
     exit_code: ExitCode
     written: bool
     hunks: list[HunkJson]
     sides: list[SideJson]
     providers: list[ResolvedProviderJson]
     alike: list[str]
-    """The providers of which the sides say the same; they stay as they are."""
+    """Providers that are identical on all sides and are left unchanged."""
     difference: list[str]
-    """What writing changes, or has changed: a unified difference without its head, line ends other than a line feed
-    written out."""
+    """The change as a unified diff without file headers. Line endings other than LF are escaped."""
     problems: list[ProblemJson]
 
     @classmethod
     def of(cls, made: ResolvedFile, *, written: bool, problems: Iterable[FileProblem] = ()) -> Self:
-        """A file in conflict."""
-        found = made.resolution
-        lines = [] if made.after is None else difference(found.conflict.data, made.after)
-        told = list(problems)
+        result = made.resolution
+        lines = [] if made.after is None else difference(result.conflict.data, made.after)
+        errors = list(problems)
         return cls(
             path=made.path,
-            conflict=found.conflict.kind,
-            exit_code=worst((code_for(unusable=bool(told)), made.exit_code)),
+            conflict=result.conflict.kind,
+            exit_code=worst((code_for(unusable=bool(errors)), made.exit_code)),
             written=written,
-            hunks=[HunkJson.of(hunk) for hunk in found.conflict.hunks],
-            sides=[SideJson.of(side) for side in found.conflict.sides],
-            providers=[ResolvedProviderJson.of(provider) for provider in found.providers],
-            alike=[str(provider.address) for provider in found.alike],
+            hunks=[HunkJson.of(hunk) for hunk in result.conflict.hunks],
+            sides=[SideJson.of(side) for side in result.conflict.sides],
+            providers=[ResolvedProviderJson.of(provider) for provider in result.providers],
+            alike=[str(provider.address) for provider in result.alike],
             difference=_bounded(list(map(diff_line, lines))),
-            problems=[ProblemJson.of(problem) for problem in told],
+            problems=[ProblemJson.of(problem) for problem in errors],
         )
 
     @classmethod
     def without(cls, path: str, problems: Iterable[FileProblem]) -> Self:
-        """A file with one side only, or one that cannot be read."""
-        told = list(problems)
+        """Build the entry for a file that has no conflict or is unreadable."""
+        errors = list(problems)
         return cls(
             path=path,
             conflict=None,
-            exit_code=code_for(unusable=bool(told)),
+            exit_code=code_for(unusable=bool(errors)),
             written=False,
             hunks=[],
             sides=[],
             providers=[],
             alike=[],
             difference=[],
-            problems=[ProblemJson.of(problem) for problem in told],
+            problems=[ProblemJson.of(problem) for problem in errors],
         )
 
 
 class ResolutionJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden resolve --format json` writes. Members may be added; none is removed or changes its meaning
-    within version 1."""
+    """Output of `lockwarden resolve --format json`.
+
+    Within version 1, fields may be added but are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.resolution/1"] = "lockwarden.resolution/1"
     tool: ToolJson
     exit_code: ExitCode
-    """Of the files as they are resolved: 0 nothing to object to, 1 findings, 2 a file cannot be read or written,
-    3 something could not be verified and nothing worse was found."""
+    """Result for the resolved files. 0: passed. 1: findings. 2: a file could not be read or written. 3: verification
+    was incomplete.
+    """
     sources: list[SourceJson]
     lock_files: list[ResolvedFileJson]
 
@@ -249,7 +243,7 @@ def json_resolution(
     *,
     version: str,
 ) -> str:
-    """The files of a run as one JSON object; `result` is that of the audit of their sides."""
+    """Render the report. `result` is the audit of all conflict sides."""
     document = ResolutionJson(
         tool=ToolJson(version=version),
         exit_code=exit_code,

@@ -1,4 +1,4 @@
-"""Lock files in which several sides stand: found on disk and in git's index, audited side by side, and resolved."""
+"""Load conflicted lock files from disk or the Git index, and save their resolutions."""
 
 from __future__ import annotations
 
@@ -40,10 +40,10 @@ from lockwarden.core.workspace.lock_files import Loaded
 def find_conflict(
     path: Path, second_reader: SecondReader, *, environ: Mapping[str, str], client: Client | None = None
 ) -> ConflictedLockFile | None:
-    """The sides that stand in a lock file, or in the one of a folder; None where only one does. It blocks.
+    """Return the conflict in a lock file (or a directory's lock file), or None. Blocking.
 
-    Where its markers are broken, or a side is no lock file, and git still knows the file as unmerged, the sides of
-    git's index count. Raises LockFileError and LockFileInvalidError.
+    Falls back to the unmerged stages in the Git index if the markers are broken or a side does not parse. Raises
+    LockFileError and LockFileInvalidError.
     """
     try:
         file = file_of(path)
@@ -51,33 +51,33 @@ def find_conflict(
         raise LockFileError(f"{path} cannot be read: {error.strerror}", path=str(path)) from error
     data = read_bytes(file)
     try:
-        found = conflicted(data, path=str(file), second_reader=second_reader, client=client)
+        conflict = conflicted(data, path=str(file), second_reader=second_reader, client=client)
     except (BrokenMarkersError, LockFileInvalidError) as error:
         stages = _stages(file, environ)
         if stages is None:
             raise error if isinstance(error, LockFileInvalidError) else broken_markers(error, str(file)) from error
         return of_stages(data, *stages, path=str(file), second_reader=second_reader, client=client)
-    if found is None or found.kind is not ConflictKind.MARKERS or (stages := _stages(file, environ)) is None:
-        return found
-    return with_stages(found, *stages, second_reader=second_reader)
+    if conflict is None or conflict.kind is not ConflictKind.MARKERS or (stages := _stages(file, environ)) is None:
+        return conflict
+    return with_stages(conflict, *stages, second_reader=second_reader)
 
 
 def _stages(file: Path, environ: Mapping[str, str]) -> tuple[bytes, bytes] | None:
-    """Both sides by git's index; None where it has not both, or where git cannot tell."""
+    """Return ours and theirs from the Git index, or None if either is unavailable."""
     try:
         repository = find_repository(file, environ)
-        found = {} if repository is None else repository.unmerged(file)
+        stages = {} if repository is None else repository.unmerged(file)
     except (GitError, ToolError):
         return None
-    return (found[OURS], found[THEIRS]) if OURS in found and THEIRS in found else None
+    return (stages[OURS], stages[THEIRS]) if OURS in stages and THEIRS in stages else None
 
 
 def sides_to_audit(conflict: ConflictedLockFile, finder: StandardsFinder) -> tuple[Loaded, ...]:
-    """The sides as lock files of a run. Raises InputError and ToolError as `StandardsFinder.of_this_side` does."""
+    """Load each side as a lock file to audit. Raises InputError and ToolError from loading the policy."""
     return tuple(
-        Loaded(path=f"{conflict.path} ({side.name})", lock_file=side.lock_file, problems=(), standards=standards)
+        Loaded(path=f"{conflict.path} ({side.name})", lock_file=side.lock_file, problems=(), standards=context)
         for side in conflict.sides
-        for standards in (finder.of_this_side(side.lock_file, unfinished=conflict.is_unfinished),)
+        for context in (finder.of_this_side(side.lock_file, unfinished=conflict.is_unfinished),)
     )
 
 
@@ -88,36 +88,38 @@ def resolved(
     options: AuditOptions,
     second_reader: SecondReader,
 ) -> ResolvedFile:
-    """Resolve a file whose sides were audited, by the versions that a person chose.
+    """Resolve an audited conflict using the user's version choices.
 
-    Raises InputError for a choice of a version that no side locks, LockFileEditError when the result cannot be written.
+    Raises InputError if no side locks a chosen version, and LockFileEditError if the result cannot be rendered.
     """
-    made = resolution(conflict, reviews, choices, asked=_asked_beside(conflict))
-    if made.unresolved:
-        return ResolvedFile(resolution=made, after=None, review=None)
-    data = made.next_lock_file(second_reader)
+    result = resolution(conflict, reviews, choices, asked=_asked_beside(conflict))
+    if result.unresolved:
+        return ResolvedFile(resolution=result, after=None, review=None)
+    data = result.next_lock_file(second_reader)
     after = parse(data, path=conflict.path, second_reader=second_reader, client=conflict.client)
-    standards = reviews[0].standards
-    choice = policy_choice(options.platforms, [standards])
+    context = reviews[0].standards
+    choice = policy_choice(options.platforms, [context])
     return ResolvedFile(
-        resolution=made,
+        resolution=result,
         after=data,
-        review=reviewed(after, audits_of(*reviews), reviews[0].settings, choice, standards),
+        review=reviewed(after, audits_of(*reviews), reviews[0].settings, choice, context),
     )
 
 
 def _asked_beside(conflict: ConflictedLockFile) -> Asked:
-    """What the configuration beside a lock file asks of versions; it is read when that is asked first. It blocks."""
-    folder = Path(os.path.realpath(Path(conflict.path).parent))
+    """Return a lookup of the configuration's version constraints. The first lookup reads from disk."""
+    directory = Path(os.path.realpath(Path(conflict.path).parent))
 
     @cache
-    def required() -> Required:
-        return required_on_disk(folder, within=folder_with_git(folder / "any") or folder, client=conflict.client)
+    def load_requirements() -> Required:
+        return required_on_disk(
+            directory, within=folder_with_git(directory / "any") or directory, client=conflict.client
+        )
 
-    return lambda address: required().constraints_on(address)
+    return lambda address: load_requirements().constraints_on(address)
 
 
 def save_resolved(made: ResolvedFile) -> None:
-    """Write a resolved file, unless the one on disk is no longer what was read. Raises as `save` does."""
+    """Write the resolved file, unless it changed on disk since it was read. Raises the errors of `save`."""
     if made.after is not None:
         save(Path(made.path), made.after, expected=made.resolution.conflict.data)

@@ -1,8 +1,7 @@
-"""Makes one entry of what several sides lock for a provider: of one version, with what is confirmed for that alone.
+"""Merge conflicting provider entries into one version with only its confirmed hashes.
 
-A merge that nobody looked at closely is where a hash that nobody vouches for comes in unseen. So what is not confirmed
-for the chosen version is left out and told, whoever had it, and a provider of which nothing is confirmed has no entry:
-one without hashes would accept any package.
+An unverified hash can easily slip in through a merge, so hashes not confirmed for the selected version are omitted and
+reported. A provider with no confirmed hash gets no entry, because an entry without hashes accepts any package.
 """
 
 from __future__ import annotations
@@ -32,50 +31,49 @@ from lockwarden.core.values.versions import Version
 
 
 class Bound(StrEnum):
-    """Which version is taken of those that the sides lock, where none is named."""
+    """Which version to select when the user names none."""
 
     HIGHER = "higher"
     LOWER = "lower"
 
 
 Taken = Bound | Version | str
-"""A bound, a version, or the name of a side."""
+"""A preference, a version or a side name."""
 _EXAMPLES: Final = "write higher, lower, a side such as ours or theirs, a version, or ADDRESS=ANY_OF_THESE"
 
 
 class Choices(Struct, frozen=True, kw_only=True):
-    """What is taken of each provider."""
+    """The user's version choices."""
 
     all: Taken = Bound.HIGHER
     of: Mapping[str, Taken] = msgspec.field(default_factory=lambda: MappingProxyType({}))
-    """By the address, or the end of it, as it was written."""
+    """Keyed by provider address or address suffix, as typed."""
 
     def taken(self, address: ProviderAddress) -> tuple[Taken, bool]:
-        """What is taken of a provider, and whether that was said of it by name."""
+        """Return the choice for a provider, and whether the user named that provider explicitly."""
         full = str(address)
-        named = next((each for name, each in self.of.items() if f"/{full}".endswith(f"/{name}")), None)
-        return (self.all, False) if named is None else (named, True)
+        explicit = next((choice for name, choice in self.of.items() if f"/{full}".endswith(f"/{name}")), None)
+        return (self.all, False) if explicit is None else (explicit, True)
 
     def with_one(self, address: ProviderAddress, taken: Taken) -> Choices:
-        """The same with another choice of one provider."""
         return replace(self, of=MappingProxyType({**self.of, str(address): taken}))
 
 
 def choices_from(words: Iterable[str]) -> Choices:
-    """Read what was written on a command line. Raises InputError."""
-    all_: Taken = Bound.HIGHER
-    of: dict[str, Taken] = {}
-    for word in words:
-        name, equals, taken = word.rpartition("=")
+    """Parse `--take` arguments. Raises InputError."""
+    default: Taken = Bound.HIGHER
+    by_provider: dict[str, Taken] = {}
+    for argument in words:
+        name, equals, value = argument.rpartition("=")
         if equals:
             try:
                 ProviderAddress.parse(name)
             except InvalidAddressError as error:
                 raise InputError(f"nothing can be taken of it: {error.message}", hint=_EXAMPLES) from error
-            of[name] = _taken(taken)
+            by_provider[name] = _taken(value)
         else:
-            all_ = _taken(taken)
-    return Choices(all=all_, of=MappingProxyType(of))
+            default = _taken(value)
+    return Choices(all=default, of=MappingProxyType(by_provider))
 
 
 def _taken(word: str) -> Taken:
@@ -90,86 +88,81 @@ def _taken(word: str) -> Taken:
 
 
 class Candidate(Struct, frozen=True, kw_only=True):
-    """What one side locks for a provider, and what its audit means."""
+    """One side's entry for a provider, with its review."""
 
     side: str
     review: ProviderReview
 
     @property
     def entry(self) -> LockedProvider:
-        """The block of the side."""
         return self.review.entry
 
 
 class LeftOutHash(Struct, frozen=True, kw_only=True):
-    """A hash that some side has and the resolved entry has not."""
+    """A hash from one of the sides that is omitted from the resolved entry."""
 
     row: HashRow
-    """As the audit of the chosen version has it."""
+    """The hash evaluated against the selected version."""
     sides: tuple[str, ...]
     other_version: bool
-    """Whether only sides with another version have it, so that there is nothing to wonder about."""
+    """Whether only sides with a different version have the hash, so omitting it is expected."""
 
 
 class ResolvedProvider(Struct, frozen=True, kw_only=True):
-    """One provider of which the sides do not say the same, and what becomes of it."""
+    """The resolution of one conflicting provider."""
 
     candidates: tuple[Candidate, ...]
     version: Version
     why: str
-    """Why it is this version, a clause."""
+    """Why this version was selected."""
     entry: LockedProvider | None
-    """What is written; None where nothing is confirmed, so that nothing may be."""
+    """The entry to write, or None if no hash is confirmed."""
     kept: tuple[HashRow, ...]
     left_out: tuple[LeftOutHash, ...]
     notes: tuple[str, ...] = ()
-    """What else a person should know of it, sentences."""
 
     @property
     def address(self) -> ProviderAddress:
-        """Which provider."""
         return self.candidates[0].entry.address
 
     @property
     def refused(self) -> bool:
         """Whether a confirmed hash is left out because it is restricted."""
-        return any(left.row.withheld for left in self.left_out)
+        return any(omitted.row.withheld for omitted in self.left_out)
 
     @property
     def open(self) -> bool:
-        """Whether what is left out was not checked, so that nobody knows whether it belongs in."""
-        return any(
-            out_hash.row.verdict is Verdict.UNCHECKED and not out_hash.other_version for out_hash in self.left_out
-        )
+        """Whether a hash of this version was omitted because it could not be checked."""
+        return any(omitted.row.verdict is Verdict.UNCHECKED and not omitted.other_version for omitted in self.left_out)
 
 
 def in_conflict(candidates: Sequence[Candidate], sides: Sequence[str]) -> bool:
-    """Whether the sides do not all say the same of a provider, each in one block; `sides` names the whole ones."""
+    """Return False only if each of the complete `sides` has exactly one block and all blocks are equal."""
     if [candidate.side for candidate in candidates] != list(sides):
         return True
     return any(content(candidate.entry) != content(candidates[0].entry) for candidate in candidates)
 
 
 def chosen_version(candidates: Iterable[Candidate], choices: Choices) -> tuple[Version, str]:
-    """The version that is taken of those that the sides lock, and why.
+    """Return the selected version and the reason for it.
 
-    A side that was named for all providers has no say in those that it does not lock. Raises InputError for a side or a
-    version that was named for one provider and that it does not have.
+    A default choice of side is ignored for providers that the side does not lock. Raises InputError if a per-provider
+    choice matches no side or version.
     """
     by_side = {candidate.side: candidate.entry.version for candidate in candidates}
     versions = sorted(set(by_side.values()), key=lambda version: (version.order_key, version.metadata))
     address = next(candidate.entry.address for candidate in candidates)
-    taken, named = choices.taken(address)
-    if isinstance(taken, Version) and taken in versions:
-        return taken, "the version that was chosen"
-    if isinstance(taken, str) and not isinstance(taken, Bound) and taken in by_side:
-        return by_side[taken], f"the version of {taken}, as was chosen"
-    if named and not isinstance(taken, Bound):
+    choice, is_explicit = choices.taken(address)
+    if isinstance(choice, Version) and choice in versions:
+        return choice, "the version that was chosen"
+    if isinstance(choice, str) and not isinstance(choice, Bound) and choice in by_side:
+        return by_side[choice], f"the version of {choice}, as was chosen"
+    if is_explicit and not isinstance(choice, Bound):
         locked = ", ".join(f"{version} by {side}" for side, version in by_side.items())
-        raise InputError(f"{address} is locked neither by nor at “{taken}”", hint=f"it is locked at {locked}")
+        raise InputError(f"{address} is locked neither by nor at “{choice}”", hint=f"it is locked at {locked}")
     if len(versions) == 1:
         return versions[0], "the only version" if len(by_side) > 1 else f"only {next(iter(by_side))} has it"
-    if taken is Bound.LOWER:
+    if choice is Bound.LOWER:
         return versions[0], "the lower version, as was chosen"
     return versions[-1], "the higher version"
 
@@ -177,15 +170,15 @@ def chosen_version(candidates: Iterable[Candidate], choices: Choices) -> tuple[V
 def merged_entry(
     candidates: Iterable[Candidate], version: Version, choices: Choices, *, asked: str | None = None
 ) -> LockedProvider:
-    """All hashes that any side has, as one entry of the version: what is judged before anything is kept of it.
+    """Combine the hashes of all sides into one entry for `version`, ready for evaluation.
 
-    Its constraints are what the configuration has `asked`, and where that is not known those of a side.
+    Uses the configuration's `required` constraints if known, otherwise those of a side.
     """
-    of_version = [candidate for candidate in candidates if candidate.entry.version == version]
-    taken, _ = choices.taken(of_version[0].entry.address)
-    first = next((candidate for candidate in of_version if candidate.side == taken), of_version[0]).entry
+    matching = [candidate for candidate in candidates if candidate.entry.version == version]
+    choice, _ = choices.taken(matching[0].entry.address)
+    first = next((candidate for candidate in matching if candidate.side == choice), matching[0]).entry
     hashes: dict[Hash, LockedHash] = {}
-    for candidate in (*of_version, *candidates):
+    for candidate in (*matching, *candidates):
         for locked in candidate.entry.hashes:
             hashes.setdefault(locked.hash, locked)
     constraints = first.constraints if asked is None else asked
@@ -197,12 +190,12 @@ def merged_entry(
 def resolve_provider(
     candidates: tuple[Candidate, ...], judged: ProviderReview, *, why: str, asked: str | None = None
 ) -> ResolvedProvider:
-    """What becomes of a provider; `judged` is its merged entry by the audit of the version that was chosen."""
+    """Keep the confirmed hashes. `evaluated` is the merged entry reviewed against the selected version."""
     version = judged.entry.version
     locked = [_restrict_addition(row, candidates, version) for row in judged.rows if row.locked]
-    kept = tuple(row for row in locked if row.verdict is Verdict.CONFIRMED and not row.withheld)
-    entry = replace(judged.entry, hashes=tuple(_in_order(judged.entry, kept)))
-    left = tuple(
+    retained = tuple(row for row in locked if row.verdict is Verdict.CONFIRMED and not row.withheld)
+    entry = replace(judged.entry, hashes=tuple(_in_order(judged.entry, retained)))
+    omitted = tuple(
         LeftOutHash(
             row=row,
             sides=tuple(candidate.side for candidate in candidates if row.hash in candidate.entry.hash_set),
@@ -220,9 +213,9 @@ def resolve_provider(
         version=version,
         why=why,
         entry=entry if entry.protects else None,
-        kept=kept,
-        left_out=left,
-        notes=(*_about_constraints(candidates, judged.entry, asked), *_about_platforms(candidates, kept)),
+        kept=retained,
+        left_out=omitted,
+        notes=(*_about_constraints(candidates, judged.entry, asked), *_about_platforms(candidates, retained)),
     )
 
 
@@ -251,18 +244,18 @@ def _in_order(entry: LockedProvider, kept: Iterable[HashRow]) -> list[LockedHash
 
 
 def _about_constraints(candidates: Iterable[Candidate], entry: LockedProvider, asked: str | None) -> Iterator[str]:
-    """Where the sides record different ones and nobody knows which are right, or the version is not allowed."""
-    of_version = [candidate for candidate in candidates if candidate.entry.version == entry.version]
-    recorded = {candidate.entry.constraints: candidate.side for candidate in of_version}
+    """Yield notes if the sides' constraints cannot be reconciled, or the configuration excludes the version."""
+    matching = [candidate for candidate in candidates if candidate.entry.version == entry.version]
+    recorded = {candidate.entry.constraints: candidate.side for candidate in matching}
     if asked is None and len(recorded) > 1:
-        said = " and ".join(f"“{text}” by {side}" for text, side in recorded.items())
-        yield f"the sides record other constraints, {said}; init records those of the configuration again"
+        details = " and ".join(f"“{text}” by {side}" for text, side in recorded.items())
+        yield f"the sides record other constraints, {details}; init records those of the configuration again"
     if asked is not None and not VersionConstraints.parse(asked).allows(entry.version):
         yield f"the configuration asks for “{asked}”, which does not allow {entry.version}, so that init fails"
 
 
 def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -> Iterator[str]:
-    """Platforms of which only another version had an `h1`."""
+    """Yield a hint for each platform that loses its `h1` in the merge."""
     before = _platforms(row for candidate in candidates for row in candidate.review.rows if row.locked)
     for lost in sorted(before - _platforms(kept)):
         yield Hint(
@@ -273,6 +266,5 @@ def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -
 
 
 def _platforms(rows: Iterable[HashRow]) -> frozenset[Platform]:
-    """The platforms whose `h1` is confirmed among some rows."""
     confirmed = (row for row in rows if row.hash.scheme == H1 and row.verdict is Verdict.CONFIRMED)
     return frozenset(platform for row in confirmed for platform in row.platforms)

@@ -1,4 +1,4 @@
-"""A lock file in which several sides stood, with what each of them locks and what is made of them."""
+"""Resolve every provider in a conflicted lock file."""
 
 from __future__ import annotations
 
@@ -27,36 +27,34 @@ from lockwarden.core.values.errors import InputError
 
 
 class Resolution(Struct, frozen=True, kw_only=True):
-    """What becomes of one file."""
-
     conflict: ConflictedLockFile
     reviews: tuple[Review, ...]
-    """Of the sides, in their order."""
+    """One review per side, in side order."""
     choices: Choices
     providers: tuple[ResolvedProvider, ...]
-    """Those of which the sides do not say the same, by address."""
+    """The conflicting providers, sorted by address."""
     alike: tuple[LockedProvider, ...]
-    """Those of which they do; they stay as they are."""
+    """Providers that are identical on all sides."""
 
     @property
     def unresolved(self) -> tuple[ResolvedProvider, ...]:
-        """Those of which nothing is confirmed; while there is one, nothing is written."""
+        """Providers without a confirmed hash. Any of these prevents writing the file."""
         return tuple(provider for provider in self.providers if provider.entry is None)
 
     @property
     def entries(self) -> tuple[LockedProvider, ...]:
-        """All that the resolved file locks."""
+        """The entries of the resolved file."""
         return (*self.alike, *(provider.entry for provider in self.providers if provider.entry is not None))
 
     def next_lock_file(self, second_reader: SecondReader) -> bytes:
-        """The bytes of the resolved file. Only for one of which nothing is unresolved. Raises LockFileEditError."""
+        """Render the resolved file. `unresolved` must be empty. Raises LockFileEditError."""
         return resolved_text(self.conflict, self.entries, second_reader)
 
     def exit_code(self, after: Review | None) -> ExitCode:
-        """What a script is told: the code of the file as it is resolved, whose review is `after`.
+        """Return the exit code, given the review `after` of the resolved file.
 
-        Where nothing can be written for want of what is confirmed, that is a finding, or incomplete where it was not
-        asked. So is a hash that was left out because nobody knows of it.
+        A provider without a confirmed hash is a finding. Omitting an unchecked hash makes the result incomplete
+        instead.
         """
         codes = [
             code_for(
@@ -68,7 +66,7 @@ class Resolution(Struct, frozen=True, kw_only=True):
 
 
 Asked = Callable[[ProviderAddress], str | None]
-"""What the configuration asks of a provider's version, as a lock file records it; None where that is not known."""
+"""Returns a provider's configured version constraints in lock file syntax, or None if unknown."""
 
 
 def _nobody_asks(_: ProviderAddress) -> None:
@@ -78,56 +76,54 @@ def _nobody_asks(_: ProviderAddress) -> None:
 def resolution(
     conflict: ConflictedLockFile, reviews: Sequence[Review], choices: Choices, *, asked: Asked = _nobody_asks
 ) -> Resolution:
-    """Resolve a file whose sides were all audited; `reviews` are theirs. Raises InputError as `chosen_version` does."""
+    """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does."""
     by_address: defaultdict[ProviderAddress, list[tuple[int, Candidate]]] = defaultdict(list)
     for number, (side, review) in enumerate(zip(conflict.sides, reviews, strict=True)):
         for provider in review.providers:
             by_address[provider.address].append((number, Candidate(side=side.name, review=provider)))
-    whole = tuple(conflict_side.name for conflict_side in conflict.sides if conflict_side.layer == 1)
-    providers, alike = [], []
-    for address in sorted(by_address, key=lambda each: each.sort_key):
-        found = by_address[address]
-        candidates = tuple(candidate for _, candidate in found)
-        if not in_conflict(candidates, whole):
-            alike.append(candidates[0].entry)
+    complete_sides = tuple(conflict_side.name for conflict_side in conflict.sides if conflict_side.layer == 1)
+    providers, unchanged = [], []
+    for address in sorted(by_address, key=lambda address: address.sort_key):
+        entries = by_address[address]
+        candidates = tuple(candidate for _, candidate in entries)
+        if not in_conflict(candidates, complete_sides):
+            unchanged.append(candidates[0].entry)
             continue
-        version, why = chosen_version(candidates, choices)
+        version, reason = chosen_version(candidates, choices)
         constraints = asked(address)
         merged = merged_entry(candidates, version, choices, asked=constraints)
-        number, own = next(pair for pair in found if pair[1].entry.version == version)
-        judged = reviews[number].judged(own.review, merged)
-        providers.append(resolve_provider(candidates, judged, why=why, asked=constraints))
+        number, selected = next(pair for pair in entries if pair[1].entry.version == version)
+        evaluated = reviews[number].judged(selected.review, merged)
+        providers.append(resolve_provider(candidates, evaluated, why=reason, asked=constraints))
     return Resolution(
-        conflict=conflict, reviews=tuple(reviews), choices=choices, providers=tuple(providers), alike=tuple(alike)
+        conflict=conflict, reviews=tuple(reviews), choices=choices, providers=tuple(providers), alike=tuple(unchanged)
     )
 
 
 def refuse_unknown(choices: Choices, conflicts: Iterable[ConflictedLockFile]) -> None:
-    """Raises InputError for a choice of a provider that no side of any file locks, if there is anything to resolve."""
+    """Raise InputError if there are conflicts and a choice names a provider that none of them locks."""
     sides = (side for conflict in conflicts for side in conflict.sides)
-    known = dict.fromkeys(str(entry.address) for side in sides for entry in side.lock_file.providers)
-    for name in choices.of if known else ():
-        if not any(f"/{each}".endswith(f"/{name}") for each in known):
+    addresses = dict.fromkeys(str(entry.address) for side in sides for entry in side.lock_file.providers)
+    for name in choices.of if addresses else ():
+        if not any(f"/{address}".endswith(f"/{name}") for address in addresses):
             raise InputError(
-                f"no side locks “{name}”, of which something is to be taken", hint=f"they lock {', '.join(known)}"
+                f"no side locks “{name}”, of which something is to be taken", hint=f"they lock {', '.join(addresses)}"
             )
 
 
 class ResolvedFile(Struct, frozen=True, kw_only=True):
-    """One file with what it is resolved to."""
+    """A resolution and the file content it produces."""
 
     resolution: Resolution
     after: bytes | None
-    """The bytes of the resolved file; None while something of it is unresolved."""
+    """The resolved content, or None if any provider is unresolved."""
     review: Review | None
-    """Of the resolved file, by the same audits."""
+    """Review of the resolved file, reusing the audits of the sides."""
 
     @property
     def path(self) -> str:
-        """Which file."""
         return self.resolution.conflict.path
 
     @property
     def exit_code(self) -> ExitCode:
-        """What a script is told of it."""
         return self.resolution.exit_code(self.review)

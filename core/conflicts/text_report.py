@@ -1,6 +1,4 @@
-"""What stands in a lock file of several sides, and what it is resolved to, as lines of plain text; whoever shows them
-reveals them.
-"""
+"""Text output of `resolve`. The caller must escape control characters."""
 
 from __future__ import annotations
 
@@ -23,27 +21,27 @@ _NAMED: Final = 12
 
 
 def resolution_lines(made: ResolvedFile) -> Iterator[str]:
-    """The whole file: its sides, each provider in conflict, and the exact difference."""
-    found = made.resolution
-    yield f"{made.path}: {conflict_words(found.conflict)}"
-    for side in found.conflict.sides:
+    """Render the sides, each conflicting provider and the diff."""
+    result = made.resolution
+    yield f"{made.path}: {conflict_words(result.conflict)}"
+    for side in result.conflict.sides:
         label = f" ({side.label})" if side.label else ""
         yield f"  {side.name}{label}: {counted(len(side.lock_file.providers), 'provider')}"
-    differ = (
-        f"{counted(len(found.providers), 'provider')} in conflict" if found.providers else "the sides lock the same"
+    summary = (
+        f"{counted(len(result.providers), 'provider')} in conflict" if result.providers else "the sides lock the same"
     )
-    yield f"  {differ}, {len(found.alike)} alike"
-    for provider in found.providers:
+    yield f"  {summary}, {len(result.alike)} alike"
+    for provider in result.providers:
         yield ""
         yield from provider_lines(provider)
     yield ""
     if made.after is None:
-        names = ", ".join(str(resolved_provider.address) for resolved_provider in found.unresolved)
-        refused = any(provider.refused for provider in found.unresolved)
+        names = ", ".join(str(resolved_provider.address) for resolved_provider in result.unresolved)
+        refused = any(provider.refused for provider in result.unresolved)
         yield f"Nothing can be written: {'no acceptable hash for' if refused else 'nothing is confirmed of'} {names}"
         return
     yield "Difference"
-    for line in difference(found.conflict.data, made.after):
+    for line in difference(result.conflict.data, made.after):
         yield f"  {diff_line(line)}"
     if made.review is not None:
         yield ""
@@ -51,16 +49,15 @@ def resolution_lines(made: ResolvedFile) -> Iterator[str]:
 
 
 def conflict_words(conflict: ConflictedLockFile) -> str:
-    """How several sides came into the file, and where that is seen."""
+    """Describe the kind of conflict and its line ranges."""
     if conflict.kind is not ConflictKind.MARKERS:
         return conflict.kind.label
-    places = [f"{hunk.first}-{hunk.last}" for hunk in conflict.hunks]
-    more = f" and {len(places) - _NAMED} more" if len(places) > _NAMED else ""
-    return f"{conflict.kind.label} at lines {', '.join(places[:_NAMED])}{more}"
+    ranges = [f"{hunk.first}-{hunk.last}" for hunk in conflict.hunks]
+    more = f" and {len(ranges) - _NAMED} more" if len(ranges) > _NAMED else ""
+    return f"{conflict.kind.label} at lines {', '.join(ranges[:_NAMED])}{more}"
 
 
 def provider_lines(provider: ResolvedProvider) -> Iterator[str]:
-    """One provider: what each side locks, what is taken, and what is left out of it and why."""
     yield str(provider.address)
     for candidate in provider.candidates:
         yield f"  {candidate_line(candidate)}"
@@ -71,21 +68,19 @@ def provider_lines(provider: ResolvedProvider) -> Iterator[str]:
 
 
 def candidate_line(candidate: Candidate) -> str:
-    """What one side locks, with the verdicts on its hashes."""
     entry = candidate.entry
     constraints = f" ({entry.constraints})" if entry.constraints else ""
-    told = verdict_words(row for row in candidate.review.rows if row.locked) or "no hash at all"
-    return f"{candidate.side} {entry.version}{constraints}, line {entry.line}: {told}"
+    counts = verdict_words(row for row in candidate.review.rows if row.locked) or "no hash at all"
+    return f"{candidate.side} {entry.version}{constraints}, line {entry.line}: {counts}"
 
 
 def verdict_words(rows: Iterable[HashRow]) -> str:
-    """How many hashes have which verdict, the loudest first."""
+    """Format the number of hashes per verdict, most severe first."""
     counts: Mapping[Verdict, int] = Counter(row.verdict for row in rows)
     return ", ".join(f"{GLYPHS[verdict]} {counts[verdict]} {verdict}" for verdict in Verdict if counts.get(verdict))
 
 
 def taken_line(provider: ResolvedProvider) -> str:
-    """What becomes of the provider."""
     if provider.entry is None and provider.refused:
         return f"✗ {provider.version}, {provider.why}: no hash can be accepted automatically"
     if provider.entry is None:
@@ -95,18 +90,17 @@ def taken_line(provider: ResolvedProvider) -> str:
 
 
 def left_out_lines(provider: ResolvedProvider) -> Iterator[str]:
-    """What some side has and the entry has not: what nobody vouches for one by one, the rest as a number."""
-    usual = 0
-    for out_hash in provider.left_out:
-        if out_hash.other_version:
-            usual += 1
+    """List the omitted hashes. Those of other versions are only counted."""
+    other_version_count = 0
+    for omitted in provider.left_out:
+        if omitted.other_version:
+            other_version_count += 1
             continue
-        yield f"left out: {row_line(out_hash.row)}, of {' and '.join(out_hash.sides)}"
-        yield from (f"  {line}" for line in reason_lines(out_hash.row.reasons))
-    if usual:
-        yield f"left out: {counted(usual, 'hash', 'hashes')} of another version"
+        yield f"left out: {row_line(omitted.row)}, of {' and '.join(omitted.sides)}"
+        yield from (f"  {line}" for line in reason_lines(omitted.row.reasons))
+    if other_version_count:
+        yield f"left out: {counted(other_version_count, 'hash', 'hashes')} of another version"
 
 
 def diff_line(line: DiffLine) -> str:
-    """A line of a difference with its sign."""
     return line.text if line.sign is Sign.PLACE else f"{line.sign}{line.text}"

@@ -1,1 +1,1 @@
-"""Would a client install with this lock file, on which platform, from which source; and if not, why."""
+"""Predict whether `init` can install each locked provider, per platform and source."""

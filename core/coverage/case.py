@@ -1,4 +1,4 @@
-"""One case to judge: an entry, a platform, a source, and what the audit knows of the package there."""
+"""Input to the coverage rules."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
 CACHES: Final = frozenset({SourceKind.PLUGIN_CACHE, SourceKind.INSTALLED})
-"""Folders that a client looks into before it asks a source, and that it may pass over."""
+"""Directories that `init` checks before any source, and may skip."""
 _LOOKED_AT: Final = frozenset({Outcome.ANSWERED, Outcome.NO_ANSWER})
 
 
 class Case(Struct, frozen=True, kw_only=True, dict=True):
-    """What the rules look at."""
+    """A lock file entry, platform and source, with the audit's evidence for that package."""
 
     entry: LockedProvider
     allowed: Allowed
@@ -33,19 +33,18 @@ class Case(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def kind(self) -> SourceKind:
-        """The kind of the source."""
         return self.answer.source.kind
 
     @cached_property
     def package(self) -> PackageFacts | None:
-        """The package, where it was asked for."""
+        """The package, if it was queried."""
         return self.answer.package(self.platform)
 
     @property
     def absent(self) -> bool:
         """Whether the source is known not to have the package.
 
-        What a registry names beforehand does not settle it: a client asks for the package all the same.
+        A registry's platform list is not conclusive, because `init` requests the package regardless.
         """
         if self.answer.outcome is not Outcome.ANSWERED:
             return self.answer.outcome is Outcome.NOT_THERE
@@ -55,12 +54,12 @@ class Case(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def unnamed(self) -> bool:
-        """Whether the source names the platforms of the release, and not this one."""
+        """Whether the source has a platform list that omits this platform."""
         return self.answer.platforms is not None and self.platform not in self.answer.platforms
 
     @cached_property
     def shapes(self) -> tuple[Shape, ...]:
-        """The forms in which the client may get hold of the package; several where nothing tells which."""
+        """The possible package formats. More than one if the format is unknown."""
         match self.kind:
             case SourceKind.OCI_MIRROR:
                 return (Shape.BLOB,)
@@ -75,10 +74,10 @@ class Case(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def known(self) -> frozenset[Hash]:
-        """The hashes that a client is known to compare with.
+        """The package hashes that `init` is known to compare with the lock file.
 
-        Of an OCI mirror's package that was not looked at it is the digest that the registry names, since a client
-        compares that before the download, and refuses bytes with another one.
+        For an OCI package that was not downloaded, this is the advertised digest: `init` compares it first and rejects
+        a download that does not match it.
         """
         package = self.package
         if self.kind is SourceKind.OCI_MIRROR and (package is None or package.zh is None):
@@ -90,32 +89,31 @@ class Case(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def promised(self) -> frozenset[Hash]:
-        """The hashes that the source names for the package."""
         return self.evidence.promised(self.answer, self.platform)
 
     @property
     def likely(self) -> frozenset[Hash]:
-        """What is known, and of schemes of which nothing is known what is promised."""
+        """The known hashes, plus the advertised ones for schemes with no known hash."""
         schemes = {hash_.scheme for hash_ in self.known}
         return self.known.union(hash_ for hash_ in self.promised if hash_.scheme not in schemes)
 
     @property
     def folder_h1(self) -> frozenset[Hash]:
-        """The `h1` of the unpacked package, which every run compares; empty where it is not known."""
+        """The `h1` of the unpacked package, which later commands verify. Empty if unknown."""
         h1 = None if self.package is None else self.package.h1_directory
         return NOTHING_KNOWN if h1 is None else frozenset({h1})
 
     @property
     def archive_h1s(self) -> frozenset[Hash]:
-        """The `h1` of archives that unpack to this very folder, as far as other sources gave them out."""
+        """The `h1` hashes of archives from any source that unpack to the same directory content."""
         return frozenset(
             package.h1_archive
-            for answer in self.evidence.audit.source_answers
-            for package in answer.packages
+            for result in self.evidence.audit.source_answers
+            for package in result.packages
             if package.h1_archive is not None and package.h1_directory in self.folder_h1
         )
 
     def check(self, known: frozenset[Hash]) -> Check:
-        """What `init` finds if these are the package's hashes."""
+        """Return the result of the install-time check for a package with these hashes."""
         checks = {self.allowed.at_install(shape, known) for shape in self.shapes}
         return checks.pop() if len(checks) == 1 else Check.OPEN

@@ -1,7 +1,7 @@
-"""The rules: one cell for each platform and source.
+"""Compute one coverage cell per platform and source.
 
-Each source is judged as if it were the only one to install from: how several are combined is the CLI configuration's
-business. Rules: OpenTofu, `internal/providercache`, since 1.10; Terraform's are the same where it has such a source.
+Each source is evaluated in isolation; `chain` combines them. The rules follow OpenTofu's `internal/providercache` (1.10
+and later). Terraform behaves the same for the source kinds it supports.
 """
 
 from __future__ import annotations
@@ -30,10 +30,10 @@ _OUTCOMES = {
 def coverage_of(
     entry: LockedProvider, audit: Audit, *, settings: ClientSettings, platforms: Iterable[Platform]
 ) -> tuple[Coverage, ...]:
-    """Whether the client would install what `entry` locks, by platform in the order of popularity, then by source.
+    """Predict whether `entry` would install. Cells are ordered by platform popularity, then source.
 
-    `audit` is what the sources said of the entry's provider and version, without what a policy makes of it. That a
-    package is accepted says that the lock file holds one of its hashes, not that anybody vouches for it.
+    `audit` must be the raw audit, before any policy is applied. An accepted package matches a locked hash; that does
+    not prove it is authentic.
     """
     evidence, allowed = CoverageEvidence(audit), Allowed.of(entry)
     return tuple(
@@ -42,7 +42,7 @@ def coverage_of(
                 Case(
                     entry=entry,
                     allowed=allowed,
-                    answer=answer,
+                    answer=result,
                     platform=platform,
                     client=settings.client,
                     evidence=evidence,
@@ -51,7 +51,7 @@ def coverage_of(
             entry,
         )
         for platform in sorted(frozenset(platforms), key=by_popularity)
-        for answer in audit.source_answers
+        for result in audit.source_answers
     )
 
 
@@ -67,7 +67,7 @@ def _cell(case: Case) -> Coverage:
         return _made(case, CoverageOutcome.REFUSED, reasons.refused_package(case, package.client_refusal))
     if check is Check.FAILS:
         return _made(case, CoverageOutcome.REFUSED, reasons.mismatch(case))
-    # Without the folder's hash the package's content was not looked at, and it may be that it cannot be unpacked.
+    # Without a directory hash the content was not inspected, so unpacking might still fail.
     if check is Check.OPEN or not case.folder_h1:
         return _open(case)
     return _installed(case, check)
@@ -75,7 +75,9 @@ def _cell(case: Case) -> Coverage:
 
 def _installed(case: Case, check: Check) -> Coverage:
     run = case.allowed.at_run(case.folder_h1)
-    why = reasons.anything(case) if check is Check.COMPARES_NOTHING else reasons.matched(case, runs=run is Check.PASSES)
+    explanation = (
+        reasons.anything(case) if check is Check.COMPARES_NOTHING else reasons.matched(case, runs=run is Check.PASSES)
+    )
     (h1,) = case.folder_h1
     return Coverage(
         platform=case.platform,
@@ -83,13 +85,13 @@ def _installed(case: Case, check: Check) -> Coverage:
         outcome=_OUTCOMES[check],
         runtime=_OUTCOMES[run],
         completing_h1=None if h1 in case.allowed.hashes else h1,
-        reason=why.reason,
-        remedy=why.remedy,
+        reason=explanation.reason,
+        remedy=explanation.remedy,
     )
 
 
 def _open(case: Case) -> Coverage:
-    """A package of which too little is known; what is certain, or to be expected, is said all the same."""
+    """Build the cell for an uninspected package, including the expected outcome and any certain failure."""
     expected = _OUTCOMES.get(case.check(case.likely))
     runs_fail = expected is not CoverageOutcome.REFUSED and case.allowed.at_run(NOTHING_KNOWN) is Check.FAILS
     return _made(
@@ -111,14 +113,14 @@ def _how_open(case: Case) -> CoverageOutcome:
 
 
 def _in_cache(case: Case) -> Coverage:
-    """A plugin cache, or what is installed: used when its `h1` is locked, otherwise passed over.
+    """Evaluate a plugin cache or installed package: used if its `h1` is locked, otherwise skipped.
 
-    That a cache is used without any comparison, where the CLI configuration lets it break the lock file, is not told.
+    Does not model `plugin_cache_may_break_dependency_lock_file`, which skips the comparison.
     """
-    refusal = "" if case.package is None else case.package.client_refusal
+    rejection = "" if case.package is None else case.package.client_refusal
     if case.folder_h1 & case.allowed.hashes:
-        return _used_from_cache(case, refusal)
-    if case.absent or case.folder_h1 or refusal or case.allowed.at_run(NOTHING_KNOWN) is not Check.OPEN:
+        return _used_from_cache(case, rejection)
+    if case.absent or case.folder_h1 or rejection or case.allowed.at_run(NOTHING_KNOWN) is not Check.OPEN:
         return _made(case, CoverageOutcome.PASSED_OVER, reasons.passed_over(case), runtime=_run_of_installed(case))
     return _made(case, _how_open(case), reasons.opened(case, expected=None, runs_fail=False))
 
@@ -127,14 +129,14 @@ def _used_from_cache(case: Case, refusal: str) -> Coverage:
     if not refusal:
         accepted = CoverageOutcome.ACCEPTED
         return _made(case, accepted, reasons.matched(case, runs=True), runtime=accepted)
-    why = reasons.refused_cache(refusal)
-    if case.kind is SourceKind.INSTALLED:  # `init` does not look for the program in what is there already
-        return _made(case, CoverageOutcome.ACCEPTED, why, runtime=CoverageOutcome.REFUSED)
-    return _made(case, CoverageOutcome.REFUSED, why)
+    explanation = reasons.refused_cache(refusal)
+    if case.kind is SourceKind.INSTALLED:  # `init` does not check installed packages for an executable
+        return _made(case, CoverageOutcome.ACCEPTED, explanation, runtime=CoverageOutcome.REFUSED)
+    return _made(case, CoverageOutcome.REFUSED, explanation)
 
 
 def _run_of_installed(case: Case) -> CoverageOutcome | None:
-    """What a run says of an installed package before `init` has replaced it; a plugin cache is no such package."""
+    """Predict the run-time check of an installed package that `init` has not yet replaced. None for caches."""
     if case.kind is not SourceKind.INSTALLED or case.package is None or not case.folder_h1:
         return None
     return CoverageOutcome.REFUSED if case.package.client_refusal else _OUTCOMES[case.allowed.at_run(case.folder_h1)]
@@ -160,15 +162,15 @@ def _made(
 
 
 def with_readonly(cell: Coverage, entry: LockedProvider) -> Coverage:
-    """The cell with what a first install meets that may not write; unchanged where that makes no difference.
+    """Add a note if registry migration makes a first `init -lockfile=readonly` fail.
 
-    The set of providers changes as soon as the file is read, and is compared with what is required after the install.
-    Rule: OpenTofu, `internal/command/init.go`, since 1.10.
+    OpenTofu changes the provider set on reading the file and compares it with the requirements after installing
+    (`internal/command/init.go`, 1.10 and later).
     """
     if entry.read_as is not None:
-        why = f"OpenTofu takes the entry for {entry.read_as} as well"
+        cause = f"OpenTofu takes the entry for {entry.read_as} as well"
     elif entry.moved_from is not None and not entry.beside_old:
-        why = f"the file has only {entry.moved_from}, which OpenTofu takes for this"
+        cause = f"the file has only {entry.moved_from}, which OpenTofu takes for this"
     else:
         return cell
-    return replace(cell, reason=f"{cell.reason}; with -lockfile=readonly init fails, since {why}")
+    return replace(cell, reason=f"{cell.reason}; with -lockfile=readonly init fails, since {cause}")

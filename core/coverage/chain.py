@@ -1,13 +1,11 @@
-"""Several installation methods for one provider: one verdict for all of them, as `init` goes through them.
+"""Predict the result of `init` when several installation methods match a provider.
 
-Rules, as both clients were seen to follow them:
+As observed in Terraform and OpenTofu, `init` first requests the version list from every method. A method that does not
+know the provider is skipped. Any other error aborts.
 
-- Every method is asked for its list of versions first, also those behind the one that is installed from. That a method
-  does not know the provider passes it over; any other failure ends `init`.
-- Then the methods are asked in order for the package of the locked version, and the first that has one for the platform
-  is installed from. That there is none for the platform passes a method over; a mirror without the list of archives, or
-  without the tag, and any failure end `init`.
-- What becomes of that package decides: no other method is tried.
+It then tries the methods in order and installs from the first that has a package for the platform. A mirror that lacks
+the version's archive list or tag aborts `init`, as does any error. If the selected package fails, no other method is
+tried.
 """
 
 from __future__ import annotations
@@ -33,17 +31,16 @@ _LISTS: Final[Mapping[SourceKind, frozenset[Stage]]] = {
     SourceKind.OCI_MIRROR: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
     SourceKind.FILESYSTEM_MIRROR: frozenset({Stage.FOLDER}),
 }
-"""The requests by which a method learns which versions it has; a failure of any other one comes later."""
 _ASKED_FIRST: Final = "and a client that finds the version elsewhere asks for it here first"
 _LEAVE_OUT: Final = "or keep this provider from it with an “exclude” in the CLI configuration"
 
 
 class ChainVerdict(Struct, frozen=True, kw_only=True):
-    """How `init` ends on one platform with all methods of the CLI configuration that serve the provider."""
+    """The predicted result of `init` on one platform, across all configured installation methods."""
 
     platform: Platform
     source: str
-    """The id of the method that decides; empty where none of them does."""
+    """ID of the deciding method, or empty if there is none."""
     standing: Installability
     word: str
     """The outcome as the JSON report names it, taken from the method's cell if a package was reached."""
@@ -55,7 +52,7 @@ class ChainVerdict(Struct, frozen=True, kw_only=True):
 
 
 class _List(Enum):
-    """What a method's list of versions comes to."""
+    """The result of requesting a method's version list."""
 
     NAMES_IT = auto()
     DOES_NOT = auto()
@@ -66,14 +63,16 @@ class _List(Enum):
 def chain_of(
     entry: LockedProvider, audit: Audit, *, settings: ClientSettings, platforms: Iterable[Platform]
 ) -> tuple[ChainVerdict, ...]:
-    """The verdict for each platform in the order of popularity; none where the sources are no chain.
+    """Return a verdict per platform in popularity order, or nothing if the sources are not installation methods.
 
-    Like a cell it speaks of a first install and vouches for nobody.
+    The verdicts predict a first install. They do not authenticate packages.
     """
     if not audit.chain:
         return ()
-    asked = {source_answer.source.id: source_answer for source_answer in audit.source_answers}
-    methods = tuple(asked[each] for each in audit.chain if not _unknown_to(settings.client, asked[each]))
+    results = {result.source.id: result for result in audit.source_answers}
+    methods = tuple(
+        results[source_id] for source_id in audit.chain if not _unknown_to(settings.client, results[source_id])
+    )
     cells = coverage_of(entry, audit, settings=settings, platforms=platforms)
     chain = _Chain(
         version=str(entry.version),
@@ -85,7 +84,7 @@ def chain_of(
 
 
 def _unknown_to(client: Client, source_answer: SourceAnswer) -> bool:
-    """Whether the client drops the method, with a complaint about the configuration."""
+    """Return whether the client reports a configuration error and ignores the method."""
     return client is Client.TERRAFORM and source_answer.source.kind is SourceKind.OCI_MIRROR
 
 
@@ -111,7 +110,7 @@ def _list_of(source_answer: SourceAnswer) -> _List:
 
 
 def _only_ours(source_answer: SourceAnswer) -> bool:
-    """Whether it failed by a rule that no client has, so that a client may get further."""
+    """Return whether the query failed on a Lockwarden-only restriction, so `init` may still succeed."""
     return any(problem.code in OWN_REFUSALS for problem in source_answer.problems)
 
 
@@ -122,21 +121,22 @@ class _Chain(Struct, frozen=True, kw_only=True):
     cells: Mapping[tuple[Platform, str], Coverage]
 
     def verdict(self, platform: Platform) -> ChainVerdict:
-        """How `init` ends on a platform."""
-        if (ending := next(self._with(_List.ENDS), None)) is not None:
+        if (failed := next(self._with(_List.ENDS), None)) is not None:
             return _ends(
                 platform,
-                ending,
-                f"every method has to give its list of versions, and that of {ending.source.id} ends init:"
-                f" {_detail(ending)}",
+                failed,
+                f"every method has to give its list of versions, and that of {failed.source.id} ends init:"
+                f" {_detail(failed)}",
             )
-        silent = next(self._with(_List.OPEN), None)
-        if silent is None and not any(self._with(_List.NAMES_IT)):
+        unknown = next(self._with(_List.OPEN), None)
+        if unknown is None and not any(self._with(_List.NAMES_IT)):
             return _nowhere(platform, f"no method has version {self.version}{self._details()}")
-        for source_answer in self.methods:
-            met = self._met(source_answer, platform)
-            if met is not None:
-                return met if silent is None or met.standing is Installability.FAILS else _open(platform, silent)
+        for result in self.methods:
+            verdict = self._met(result, platform)
+            if verdict is not None:
+                return (
+                    verdict if unknown is None or verdict.standing is Installability.FAILS else _open(platform, unknown)
+                )
         return _nowhere(platform, f"no method has a package of version {self.version} for this platform")
 
     def _with(self, answer: _List) -> Iterator[SourceAnswer]:
@@ -146,7 +146,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
         return "".join(f"; {method.detail}" for method in self.methods if method.detail)
 
     def _met(self, source_answer: SourceAnswer, platform: Platform) -> ChainVerdict | None:
-        """What the client meets at a method; None where it goes on to the next one."""
+        """Return the verdict at this method, or None if `init` moves on to the next."""
         source = source_answer.source.id
         match self.lists[source]:
             case _List.OPEN:
@@ -158,7 +158,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
         package = source_answer.package(platform)
         if source_answer.outcome is Outcome.NO_ANSWER:
             if package is not None and package.outcome is Outcome.NOT_THERE:
-                return None  # what failed belongs to the packages of other platforms
+                return None  # the failure only affects other platforms
             stage = source_answer.ended_at.label if source_answer.ended_at else "request"
             return _stopped(
                 platform,
@@ -184,28 +184,28 @@ class _Chain(Struct, frozen=True, kw_only=True):
 
 
 def _unlisted(source_answer: SourceAnswer, platform: Platform, version: str) -> ChainVerdict | None:
-    """A method that does not list the version, which another one lists: it is asked for the package all the same."""
+    """Evaluate a method that does not list the version. `init` still tries it if another method does."""
     source, unlisted = source_answer.source.id, source_answer.unlisted
     match source_answer.source.kind:
         case SourceKind.FILESYSTEM_MIRROR:
             return None
         case SourceKind.OCI_MIRROR:
-            why = f"{source} has no tag for {version}, {_ASKED_FIRST}"
-            return _ends(platform, source_answer, f"{why}: {_detail(source_answer)}")
+            reason = f"{source} has no tag for {version}, {_ASKED_FIRST}"
+            return _ends(platform, source_answer, f"{reason}: {_detail(source_answer)}")
         case SourceKind.NETWORK_MIRROR if unlisted is not None and unlisted.failure:
-            why = f"{source} does not list {version}, {_ASKED_FIRST}"
-            return _ends(platform, source_answer, f"{why}: {unlisted.failure}")
+            reason = f"{source} does not list {version}, {_ASKED_FIRST}"
+            return _ends(platform, source_answer, f"{reason}: {unlisted.failure}")
         case SourceKind.NETWORK_MIRROR if unlisted is not None and platform not in unlisted.platforms:
             return None
         case _:
-            said = f"it does not list {version}, and may give a package for it all the same, which was not looked at"
+            detail = f"it does not list {version}, and may give a package for it all the same, which was not looked at"
             return ChainVerdict(
                 platform=platform,
                 source=source,
                 standing=Installability.OPEN,
                 word=CoverageOutcome.UNKNOWN.value,
                 label=CoverageOutcome.UNKNOWN.label,
-                reason=f"init asks {source} first: {said}",
+                reason=f"init asks {source} first: {detail}",
                 remedy=f"have {source} list the version, {_LEAVE_OUT}",
             )
 

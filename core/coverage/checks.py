@@ -1,8 +1,7 @@
-"""The comparisons that a client makes with the hashes of a lock file entry, at install and at run time.
+"""The hash checks that Terraform and OpenTofu perform at install time and run time.
 
-Rules: OpenTofu, `internal/providercache`; Terraform's are the same. A client looks at the scheme of a locked hash and
-never at the form of its value, so that an entry with nothing but a malformed `zh` refuses every archive, while one with
-nothing but unknown schemes accepts them all.
+Follows OpenTofu's `internal/providercache`. Clients check a hash's scheme but not its format. An entry with only a
+malformed `zh` therefore rejects every archive, while one with only unknown schemes accepts all of them.
 """
 
 from __future__ import annotations
@@ -20,14 +19,14 @@ NOTHING_KNOWN: Final[frozenset[Hash]] = frozenset()
 
 
 class Shape(Enum):
-    """In which form a client gets hold of a package, which decides what it compares."""
+    """The format of a package, which determines the hashes that a client compares."""
 
     ARCHIVE = auto()
-    """A zip file, downloaded or in a folder: `zh` or the archive's `h1`."""
+    """A downloaded or local zip file. Matches by `zh` or the archive's `h1`."""
     FOLDER = auto()
-    """An unpacked package: its `h1`."""
+    """An unpacked package. Matches by `h1`."""
     BLOB = auto()
-    """A zip file in an OCI registry: its digest as a `zh`, before it is downloaded."""
+    """A zip file in an OCI registry. Its digest is matched as a `zh` before download."""
 
     @property
     def compared(self) -> frozenset[str]:
@@ -44,33 +43,32 @@ class Shape(Enum):
 
 
 class Check(Enum):
-    """How a comparison ends."""
+    """The result of comparing a package with the locked hashes."""
 
     PASSES = auto()
     FAILS = auto()
     COMPARES_NOTHING = auto()
-    """No comparison is made, and the package is taken."""
+    """The package is accepted without comparison."""
     OPEN = auto()
-    """It depends on what is not known of the package."""
+    """The result depends on package hashes that are not known."""
 
 
 class Allowed(Struct, frozen=True):
-    """The hashes of an entry that a client holds a package against; without any it compares nothing."""
+    """The locked hashes that a client checks packages against. If there are none, it skips the check."""
 
     hashes: frozenset[Hash]
-    """Every `h1` and `zh`, those that can never match among them."""
+    """Every `h1` and `zh`, including malformed ones."""
 
     @classmethod
     def of(cls, entry: LockedProvider) -> Self:
-        """Those of a lock file entry."""
         return cls(frozenset(hash_ for hash_ in entry.hash_set if hash_.scheme in PREFERRED_SCHEMES))
 
     def usable(self, schemes: frozenset[str] = PREFERRED_SCHEMES) -> frozenset[Hash]:
-        """Those of some schemes that some package could match."""
+        """Return the well-formed hashes of the given schemes."""
         return frozenset(hash_ for hash_ in self.hashes if hash_.scheme in schemes and hash_.usable)
 
     def at_install(self, shape: Shape, known: frozenset[Hash]) -> Check:
-        """What `init` finds for a package of which these hashes are known, by a scheme all of them or none."""
+        """Predict the check in `init`. For each scheme, `known` must have all of the package's hashes or none."""
         if not self.hashes:
             return Check.COMPARES_NOTHING
         if shape is Shape.FOLDER and not any(hash_.scheme == H1 for hash_ in self.hashes):
@@ -78,17 +76,16 @@ class Allowed(Struct, frozen=True):
         return _any_passes(self._compare(scheme, known) for scheme in shape.compared)
 
     def at_run(self, h1: frozenset[Hash]) -> Check:
-        """What `plan` and the like find for an installed package, of which only the folder's `h1` can be compared."""
+        """Predict the check in `plan` and other commands, which only compare the installed directory's `h1`."""
         return self._compare(H1, h1) if self.hashes else Check.COMPARES_NOTHING
 
     def _compare(self, scheme: str, known: frozenset[Hash]) -> Check:
-        true = frozenset(hash_ for hash_ in known if hash_.scheme == scheme)
-        if true & self.hashes:
+        actual = frozenset(hash_ for hash_ in known if hash_.scheme == scheme)
+        if actual & self.hashes:
             return Check.PASSES
-        return Check.FAILS if true or not self.usable(frozenset({scheme})) else Check.OPEN
+        return Check.FAILS if actual or not self.usable(frozenset({scheme})) else Check.OPEN
 
 
 def _any_passes(checks: Iterable[Check]) -> Check:
-    """One match is enough."""
-    found = frozenset(checks)
-    return next((check for check in (Check.PASSES, Check.OPEN) if check in found), Check.FAILS)
+    results = frozenset(checks)
+    return next((check for check in (Check.PASSES, Check.OPEN) if check in results), Check.FAILS)

@@ -1,4 +1,4 @@
-"""Coverage as a table for a screen or a report: a row for each platform, a column for each source, and one sentence."""
+"""The coverage table: one row per platform, one column per source, and a summary."""
 
 from __future__ import annotations
 
@@ -31,44 +31,43 @@ _SAID: Final[Mapping[Installability, tuple[str, str]]] = {
     ),
     Installability.OPEN: ("not known for any platform asked, from any source", "not known for"),
 }
-"""What is said where it is so everywhere, and what before the names of the places otherwise; the worst first."""
+"""Pairs of (text if all cells agree, prefix for a list of cells), most severe first."""
 
 
 class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
-    """One entry of a lock file against all sources of its audit."""
+    """Coverage of one lock file entry across all audited sources."""
 
     sources: tuple[SourceRef, ...]
     """The columns, in the order of the audit."""
     rows: tuple[tuple[Coverage, ...], ...]
-    """One row for each platform, in the order of popularity; a cell for each source, in their order."""
+    """Rows in platform popularity order, each with one cell per source."""
     chain: tuple[ChainVerdict, ...] = ()
-    """What a client meets that goes through the sources as its methods; empty where they are no such chain."""
+    """Combined verdicts if the sources are configured installation methods, otherwise empty."""
 
     @classmethod
     def of(
         cls, entry: LockedProvider, audit: Audit, *, settings: ClientSettings, platforms: Iterable[Platform]
     ) -> Self:
-        """The table of an entry; see `coverage_of`."""
+        """Build the table. See `compute_coverage`."""
         platforms = frozenset(platforms)
         cells = coverage_of(entry, audit, settings=settings, platforms=platforms)
-        sources = tuple(answer.source for answer in audit.source_answers)
+        sources = tuple(result.source for result in audit.source_answers)
         rows = (tuple(row) for _, row in groupby(cells, key=lambda cell: cell.platform))
         chain = chain_of(entry, audit, settings=settings, platforms=platforms)
         return cls(sources=sources, rows=tuple(rows), chain=chain)
 
     @property
     def platforms(self) -> tuple[Platform, ...]:
-        """The rows' platforms."""
         return tuple(row[0].platform for row in self.rows)
 
     @cached_property
     def cells(self) -> Mapping[tuple[Platform, str], Coverage]:
-        """Every cell by its platform and its source's id."""
+        """Cells by platform and source ID."""
         return {(cell.platform, cell.source): cell for row in self.rows for cell in row}
 
     @property
     def worst(self) -> Installability:
-        """The worst standing of the chain, or of any cell; UNUSED when no package would be installed from any."""
+        """The worst result of the chain, or else of any cell. UNUSED if no source would be used."""
         order = list(Installability)
         if self.chain:
             return min((verdict.standing for verdict in self.chain), key=order.index)
@@ -76,33 +75,32 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def summary(self) -> str:
-        """The whole table in one sentence without a full stop; the worst comes first.
-
-        Of a chain it is what the client meets, the cells being what each source would come to by itself.
-        """
+        """A one-line summary, worst result first. Describes the chain if there is one, otherwise the cells."""
         if self.chain:
             return "; ".join(
                 f"{verdict.platform} by the configured methods: {verdict.label}, {verdict.reason}"
                 for verdict in self.chain
             )
-        by_standing: defaultdict[Installability, list[Coverage]] = defaultdict(list)
+        groups: defaultdict[Installability, list[Coverage]] = defaultdict(list)
         for row in self.rows:
             for cell in row:
-                by_standing[cell.standing].append(cell)
-        parts = [self._said(standing, by_standing[standing]) for standing in _SAID if by_standing[standing]]
+                groups[cell.standing].append(cell)
+        parts = [
+            self._said(installability, groups[installability]) for installability in _SAID if groups[installability]
+        ]
         if parts:
             return "; ".join(parts)
-        if by_standing[Installability.WORKS]:
+        if groups[Installability.WORKS]:
             return "init would work on every platform asked, from every source"
         return "no source that packages are installed from is among those asked"
 
     def _said(self, standing: Installability, cells: list[Coverage]) -> str:
-        everywhere, on = _SAID[standing]
+        everywhere, prefix = _SAID[standing]
         if len(cells) == sum(cell.standing is not Installability.UNUSED for row in self.rows for cell in row):
             return everywhere
-        places = list(self._places(cells))
-        more = f", and {len(places) - _NAMED} more" if len(places) > _NAMED else ""
-        return f"{on} {', '.join(places[:_NAMED])}{more}"
+        labels = list(self._places(cells))
+        more = f", and {len(labels) - _NAMED} more" if len(labels) > _NAMED else ""
+        return f"{prefix} {', '.join(labels[:_NAMED])}{more}"
 
     def _places(self, cells: list[Coverage]) -> Iterator[str]:
         for platform in self.platforms:
@@ -112,9 +110,9 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
 
 
 def named_platforms(audit: Audit, asked: Iterable[Platform]) -> frozenset[Platform]:
-    """The platforms that were asked for or looked at, and those that some source names for the release."""
-    found = set(asked)
-    for answer in audit.source_answers:
-        found |= answer.platforms or frozenset()
-        found.update(package.platform for package in answer.packages)
-    return frozenset(found)
+    """Return the platforms that were requested, inspected, or listed by any source."""
+    platforms = set(asked)
+    for result in audit.source_answers:
+        platforms |= result.platforms or frozenset()
+        platforms.update(package.platform for package in result.packages)
+    return frozenset(platforms)

@@ -1,4 +1,4 @@
-"""What is said of one platform and one source: would a client install the locked package from there, and run it."""
+"""Result types for predicting whether a locked package installs and runs."""
 
 from __future__ import annotations
 
@@ -12,46 +12,46 @@ from lockwarden.core.values.platforms import Platform
 
 
 class CoverageOutcome(LabelledEnum):
-    """How `init` ends with this entry. Only what was looked at is ever accepted."""
+    """The predicted result of `init`. Only inspected packages are reported as accepted."""
 
     ACCEPTED = "accepted", "accepted"
-    """A locked hash matches the package, or the bytes with the one digest that the client takes from the source."""
+    """A locked hash matches the package, or a cached package with the digest that the source advertises."""
     REFUSED = "refused", "refused"
-    """No locked hash matches, or the client refuses the package whatever is locked."""
+    """No locked hash matches, or the client rejects the package regardless of the lock file."""
     ACCEPTS_ANYTHING = "accepts anything", "accepts anything"
-    """The client installs the package and compares it with nothing."""
+    """The client installs the package without checking its hash."""
     PASSED_OVER = "passed over", "passed over"
-    """A cache: the client takes nothing from there and asks its sources instead."""
+    """The client skips this cache and uses its sources."""
     UNKNOWN = "unknown", "unknown"
-    """The source answered, but the package was not looked at, or not all of it."""
+    """The source responded, but the package was not fully inspected."""
     NOT_THERE = "not there", "not there"
     """The source does not have the version, or not for the platform."""
     NO_ANSWER = "no answer", "no answer"
-    """The source, or the package, could not be had."""
+    """The query or the download failed."""
     NOT_ASKED = "not asked", "not asked"
 
 
 class Installability(LabelledEnum):
-    """What an outcome comes to, the worst first."""
+    """The practical effect of an outcome, worst first."""
 
     FAILS = "fails", "fails"
-    """`init` fails, or nothing can run after it."""
+    """`init` or the commands after it fail."""
     ANYTHING = "takes any package", "takes any package"
-    """`init` succeeds with whatever the source gives out."""
+    """`init` succeeds with any package that the source serves."""
     NEEDS_WRITING = "has to add an h1", "has to add an h1"
-    """`init` succeeds, but nothing can run unless it added an `h1` to the lock file."""
+    """`init` succeeds, but later commands fail unless it can add an `h1` to the lock file."""
     OPEN = "not known", "not known"
     WORKS = "works", "works"
     UNUSED = "not used", "not used"
-    """A cache that the client passes over, which harms nobody."""
+    """A cache that the client skips. Harmless."""
 
 
 class Coverage(Struct, frozen=True, kw_only=True):
-    """One cell: an entry of the lock file, on a platform, from a source that is the only one to install from.
+    """The prediction for one lock file entry, platform and source.
 
-    It speaks of a first install into an empty folder, of a version that the configuration allows. `-lockfile=readonly`
-    changes nothing about `outcome`: it neither adds nor takes away a check, and it fails by itself only where the set
-    of providers changes, which `reason` tells. It says nothing of who made the package.
+    Assumes a first install, from this source alone, of a version that the configuration allows. `-lockfile=readonly`
+    does not affect `outcome`; `reason` mentions when it would fail because the provider set changes. Coverage does not
+    prove who built the package.
     """
 
     platform: Platform
@@ -59,21 +59,21 @@ class Coverage(Struct, frozen=True, kw_only=True):
     """The source's id."""
     outcome: CoverageOutcome
     runtime: CoverageOutcome | None = None
-    """What `plan`, `apply` and the like say of the installed package while the lock file stays as it is, which is so
-    with `-lockfile=readonly`: ACCEPTED, REFUSED or ACCEPTS_ANYTHING. None where nothing is installed, or not known."""
+    """The result of `plan`, `apply` and similar commands if the lock file is not updated: ACCEPTED, REFUSED or
+    ACCEPTS_ANYTHING.
+
+    None if unknown or nothing is installed.
+    """
     expected: CoverageOutcome | None = None
-    """For an outcome that is open: the outcome if the source has the package and it is what the source promises."""
+    """For an unknown outcome, the result if the source serves the package it advertises."""
     completing_h1: Hash | None = None
-    """The `h1` that an `init` which may write adds to the entry, so that the runs after it on that machine succeed.
-    None where nothing is installed, where it is not known, or where it is locked already."""
+    """The `h1` that `init` adds to a writable lock file. None if already locked, unknown or not installed."""
     reason: str
-    """One sentence without a full stop, to be read beside the platform and the source."""
+    """Shown next to the platform and source. Has no final full stop."""
     remedy: str = ""
-    """What to do; empty where there is nothing to do."""
 
     @property
     def standing(self) -> Installability:
-        """What the cell comes to, in one word."""
         match self.outcome:
             case CoverageOutcome.REFUSED | CoverageOutcome.NOT_THERE:
                 return Installability.FAILS

@@ -1,7 +1,4 @@
-"""Why a cell is as it is, in a sentence, and what to do about it.
-
-The cell's platform and source stand beside the sentence wherever it is shown.
-"""
+"""Reasons and hints for coverage cells. They are always shown next to the platform and source."""
 
 from __future__ import annotations
 
@@ -27,19 +24,16 @@ _RUNS_FAIL: Final = (
 )
 _ONLY_ZH: Final = "an unpacked package is not compared with a zh, and the entry has nothing else"
 _NO_PROVIDER: Final = frozenset({Stage.DISCOVERY, Stage.VERSIONS})
-"""Where a registry ends an audit that is none, or does not know the provider: no version of it can be chosen."""
+"""Stages at which the host or provider was not found, so another version would not help."""
 _UNSEEN: Final = "the package was not looked at"
 
 
 class Why(Struct, frozen=True):
-    """A reason and its remedy."""
-
     reason: str
     remedy: str = ""
 
 
 def wrong_client(case: Case) -> Why:
-    """The client has no such sources."""
     return Why(
         f"{case.client.command} knows no OCI mirrors, so that it cannot install from there",
         "give it a network mirror or a filesystem mirror",
@@ -47,7 +41,6 @@ def wrong_client(case: Case) -> Why:
 
 
 def refused_package(case: Case, refusal: str) -> Why:
-    """The client refuses the package by itself, before or after it looks at the lock file."""
     return Why(
         f"{case.client.command} refuses the package whatever is locked: {refusal}",
         f"no change of the lock file helps; ask who runs {_keeper(case)}",
@@ -55,7 +48,6 @@ def refused_package(case: Case, refusal: str) -> Why:
 
 
 def refused_cache(refusal: str) -> Why:
-    """What lies in a cache is the locked package, and cannot be used all the same."""
     return Why(
         f"its h1 is locked, so that the client looks nowhere else, and it cannot be used: {refusal}",
         "remove it from there, so that the client asks its sources",
@@ -63,21 +55,19 @@ def refused_cache(refusal: str) -> Why:
 
 
 def absent(case: Case) -> Why:
-    """There is no package."""
     if case.answer.outcome is Outcome.NOT_THERE:
         text = case.answer.detail or "the source does not have this version"
     else:
         text = (case.package and case.package.detail) or "the source has this version, but not for this platform"
     if case.answer.source.is_origin and case.answer.ended_at in _NO_PROVIDER:
         return Why(text, join_hints(("install from another source", case.answer.hint)))
-    meant = meant_platform(case.platform, case.evidence.audit)
-    rather = f"did you mean {meant}? If not, " if meant else ""
-    remedy = f"{rather}install from another source, have the package put there, or choose a version that it has"
-    return Why(text, remedy)
+    suggestion = meant_platform(case.platform, case.evidence.audit)
+    prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
+    hint = f"{prefix}install from another source, have the package put there, or choose a version that it has"
+    return Why(text, hint)
 
 
 def mismatch(case: Case) -> Why:
-    """No locked hash is one of the package's."""
     shape = case.shapes[0]
     usable = case.allowed.usable(shape.compared)
     if not usable:
@@ -86,16 +76,18 @@ def mismatch(case: Case) -> Why:
         return Why("the locked h1 is that of the unpacked folder, and the archive has another one", _add(case, "zh"))
     if shape is Shape.FOLDER and case.archive_h1s & usable:
         return Why("the locked h1 is that of the archive, and the unpacked folder has another one", _add(case, H1))
-    known = case.evidence.platforms_of
-    if any(case.platform in known.get(hash_, ()) for hash_ in usable):
-        what = "content" if shape is Shape.FOLDER else "archive"
-        return Why(f"its {what} is another than the one that is locked for this platform", _find_out(case))
-    if shape is Shape.FOLDER and any(case.platform in known.get(zh, ()) for zh in case.allowed.usable(frozenset({ZH}))):
+    platforms_by_hash = case.evidence.platforms_of
+    if any(case.platform in platforms_by_hash.get(hash_, ()) for hash_ in usable):
+        subject = "content" if shape is Shape.FOLDER else "archive"
+        return Why(f"its {subject} is another than the one that is locked for this platform", _find_out(case))
+    if shape is Shape.FOLDER and any(
+        case.platform in platforms_by_hash.get(zh, ()) for zh in case.allowed.usable(frozenset({ZH}))
+    ):
         return Why(
             "of this platform only a zh is locked, and an unpacked package is compared by its h1", _add(case, H1)
         )
-    if all(hash_ in known for hash_ in usable):
-        others = frozenset[Platform]().union(*(known[hash_] for hash_ in usable))
+    if all(hash_ in platforms_by_hash for hash_ in usable):
+        others = frozenset[Platform]().union(*(platforms_by_hash[hash_] for hash_ in usable))
         return Why(f"only hashes of other platforms are locked: {_names(others)}", _add(case))
     return Why(
         f"none of the {len(usable)} locked hashes that could match is one of the package's"
@@ -109,12 +101,12 @@ def mismatch(case: Case) -> Why:
 def _nothing_to_match(case: Case, shape: Shape) -> Why:
     if shape is Shape.BLOB:
         return Why("a package of an OCI mirror is compared by its zh alone, and the entry has none", _add(case, "zh"))
-    what = H1 if shape is Shape.FOLDER else "hash"
-    return Why(f"no {what} of the entry can match any package", _add(case))
+    scheme = H1 if shape is Shape.FOLDER else "hash"
+    return Why(f"no {scheme} of the entry can match any package", _add(case))
 
 
 def matched(case: Case, *, runs: bool) -> Why:
-    """A locked hash is the package's; `runs` says whether the folder's `h1` is locked too."""
+    """Describe a match. `runs` is whether the unpacked directory's `h1` is also locked."""
     compared = case.allowed.usable(case.shapes[0].compared)
     schemes = sorted({hash_.scheme for hash_ in case.known & compared})
     text = f"the locked {' and '.join(schemes)} {'match' if len(schemes) > 1 else 'matches'}{_of_memory(case)}"
@@ -122,15 +114,14 @@ def matched(case: Case, *, runs: bool) -> Why:
 
 
 def _of_memory(case: Case) -> str:
-    """Where a source's promise of a digest stands for its package, that the package itself was not fetched."""
-    when = case.evidence.remembered(case.answer, case.platform)
-    if when is None:
+    """Return a qualifier if the match used a cached package instead of a download."""
+    cached_at = case.evidence.remembered(case.answer, case.platform)
+    if cached_at is None:
         return ""
-    return f" bytes of {when:%Y-%m-%d} with the digest that the source promises, which were not fetched again"
+    return f" bytes of {cached_at:%Y-%m-%d} with the digest that the source promises, which were not fetched again"
 
 
 def anything(case: Case) -> Why:
-    """The client compares the package with nothing."""
     if case.allowed.hashes:
         return Why(f"{_ONLY_ZH}: any package passes; {_RUNS_FAIL}", _add(case, H1))
     return Why(
@@ -143,7 +134,6 @@ def _no_hash(case: Case) -> str:
 
 
 def passed_over(case: Case) -> Why:
-    """A cache is of no use, and of no harm."""
     if case.absent:
         return Why("it holds no such package, so that the client asks its sources")
     if case.folder_h1:
@@ -154,7 +144,7 @@ def passed_over(case: Case) -> Why:
 
 
 def opened(case: Case, *, expected: CoverageOutcome | None, runs_fail: bool) -> Why:
-    """Why it cannot be said, and what can be said all the same."""
+    """Explain why the outcome is unknown, and what is expected."""
     parts = [_not_known(case), _expectation(case, expected)]
     if runs_fail:
         parts.append("no run works with the entry as it is, which has no h1 that could match")
@@ -162,10 +152,10 @@ def opened(case: Case, *, expected: CoverageOutcome | None, runs_fail: bool) -> 
 
 
 def _not_known(case: Case) -> str:
-    answer, package = case.answer, case.package
-    if answer.outcome is not Outcome.ANSWERED:
-        what = "was not asked" if answer.outcome is Outcome.NOT_ASKED else "did not answer"
-        return _with(f"the source {what}", answer.detail)
+    result, package = case.answer, case.package
+    if result.outcome is not Outcome.ANSWERED:
+        state = "was not asked" if result.outcome is Outcome.NOT_ASKED else "did not answer"
+        return _with(f"the source {state}", result.detail)
     if package is None:
         return "the source does not name this platform, and was not asked for it" if case.unnamed else _UNSEEN
     if package.outcome is Outcome.ANSWERED:
@@ -199,11 +189,11 @@ def _to_know(case: Case, expected: CoverageOutcome | None) -> str:
 
 
 def _add(case: Case, scheme: str = "") -> str:
-    what = f"its {scheme}" if scheme else "its hashes"
+    hashes = f"its {scheme}" if scheme else "its hashes"
     return Hint(
-        f"review the package and add {what} with “lockwarden lock --platform {case.platform}”",
+        f"review the package and add {hashes} with “lockwarden lock --platform {case.platform}”",
         Action.REVIEW_AND_LOCK,
-        hashes=what,
+        hashes=hashes,
         platform=case.platform,
     )
 

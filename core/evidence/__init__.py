@@ -1,1 +1,1 @@
-"""What was seen of a hash, by whom, and what follows from that alone."""
+"""Evidence collected about hashes, before any policy or verdict is applied."""

@@ -1,7 +1,7 @@
-"""The disposition of a hash: the fold of its observations, never stored, always derived.
+"""Derive a hash's disposition from its observations. Dispositions are never stored.
 
-Merging is commutative, associative and idempotent, and only ever adds evidence. Platforms are a set, since two
-platforms may share one package.
+Merging is commutative, associative and idempotent, and only adds evidence. Platforms form a set because several can
+share one package.
 """
 
 from __future__ import annotations
@@ -26,21 +26,20 @@ from lockwarden.core.values.signature_schemes import Signer
 
 
 class HashDisposition(Struct, frozen=True, kw_only=True):
-    """What is known of one hash, and on whose word."""
+    """The accepted evidence for one hash."""
 
     signed_by_gpg_key_ids: frozenset[str] = frozenset()
-    """16-digit IDs of the primary keys whose signature counts."""
+    """16-digit IDs of the primary keys with accepted signatures."""
     signed_by_fingerprints: frozenset[str] = frozenset()
     reported_by_registry: bool = False
     reported_by_trusted_mirror: bool = False
     verified_locally: bool = False
-    """It was computed here from a package that passed its source's checks."""
+    """Computed locally from a package that passed its source's checks."""
     platforms: frozenset[Platform] = frozenset()
     signed_otherwise_by: frozenset[Signer] = frozenset()
-    """Signers of other schemes than GPG whose signature counts."""
+    """Signers with accepted non-GPG signatures."""
 
     def merge(self, other: Self) -> HashDisposition:
-        """Both together; nothing that either knows is lost."""
         return HashDisposition(
             signed_by_gpg_key_ids=self.signed_by_gpg_key_ids | other.signed_by_gpg_key_ids,
             signed_by_fingerprints=self.signed_by_fingerprints | other.signed_by_fingerprints,
@@ -56,31 +55,31 @@ NOTHING = HashDisposition()
 
 
 def disposition_of(observation: Observation) -> HashDisposition:
-    """What one observation alone says. One that does not count names its platform and nothing else."""
-    named = frozenset() if observation.platform is None else frozenset({observation.platform})
+    """Return the disposition of one observation. An unaccepted one contributes only its platform."""
+    platforms = frozenset() if observation.platform is None else frozenset({observation.platform})
     if isinstance(observation, ListedByMirror) or not observation.vouches:
-        return HashDisposition(platforms=named)
+        return HashDisposition(platforms=platforms)
     match observation:
         case SignedBy():
             return HashDisposition(
                 signed_by_gpg_key_ids=frozenset({observation.key_id}),
                 signed_by_fingerprints=frozenset({observation.fingerprint}),
-                platforms=named,
+                platforms=platforms,
             )
         case ReportedByRegistry():
-            return HashDisposition(reported_by_registry=True, platforms=named)
+            return HashDisposition(reported_by_registry=True, platforms=platforms)
         case ReportedByTrustedMirror():
-            return HashDisposition(reported_by_trusted_mirror=True, platforms=named)
+            return HashDisposition(reported_by_trusted_mirror=True, platforms=platforms)
         case ComputedLocally():
-            return HashDisposition(verified_locally=True, platforms=named)
+            return HashDisposition(verified_locally=True, platforms=platforms)
         case OtherSignature():
-            return HashDisposition(signed_otherwise_by=frozenset({observation.signature.signer}), platforms=named)
+            return HashDisposition(signed_otherwise_by=frozenset({observation.signature.signer}), platforms=platforms)
         case _:
             assert_never(observation)
 
 
 def fold(observations: Iterable[Observation]) -> HashDisposition:
-    """The disposition of the hash that all of these were observed of."""
+    """Combine all observations of one hash into its disposition."""
     disposition = NOTHING
     for observation in observations:
         disposition = disposition.merge(disposition_of(observation))
@@ -88,7 +87,7 @@ def fold(observations: Iterable[Observation]) -> HashDisposition:
 
 
 class Summary(LabelledEnum):
-    """The one word that a client prints for a provider and then throws the rest away."""
+    """The authentication result that `init` prints for a provider."""
 
     SIGNED = "signed", "signed"
     SIGNING_SKIPPED = "signing skipped", "signing skipped"
@@ -97,15 +96,15 @@ class Summary(LabelledEnum):
 
 
 def summarize(dispositions: Iterable[HashDisposition], *, promise_kept: bool) -> Summary:
-    """OpenTofu's word for these dispositions: the first of its rules that holds. It knows no signatures but GPG's.
+    """Return the result that OpenTofu would print. It only recognises GPG signatures.
 
-    `promise_kept` says that some package matched a hash its source had promised; a hash that was merely computed, from
-    a mirror that promises none, makes nothing verified in the client's sense.
+    `promise_kept` means that a package matched a hash that its source advertised. A hash that was only computed is not
+    a verified checksum to the client.
     """
-    known = tuple(dispositions)
-    if any(disposition.signed_by_gpg_key_ids for disposition in known):
+    items = tuple(dispositions)
+    if any(disposition.signed_by_gpg_key_ids for disposition in items):
         return Summary.SIGNED
-    if any(disposition.reported_by_registry for disposition in known):
+    if any(disposition.reported_by_registry for disposition in items):
         return Summary.SIGNING_SKIPPED
     if promise_kept:
         return Summary.VERIFIED_CHECKSUM

@@ -1,6 +1,7 @@
-"""What an audit tells while it runs, as frozen values passed to one `report` callable.
+"""Immutable progress events that an audit passes to its `report` callback.
 
-`AuditPlanned` comes first and names every provider, so that a screen can lay out its rows; observers cannot steer.
+`AuditPlanned` comes first and lists every provider so that the TUI can lay out its rows. Observers cannot influence the
+audit.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ class AuditPlanned(Struct, frozen=True, kw_only=True):
 
 
 class LookupStarted(Struct, frozen=True, kw_only=True):
-    """A source is being asked for the documents of a release."""
+    """A source is being queried for release metadata."""
 
     address: ProviderAddress
     version: Version
@@ -34,7 +35,7 @@ class LookupStarted(Struct, frozen=True, kw_only=True):
 
 
 class PackageProgress(Struct, frozen=True, kw_only=True):
-    """Bytes of one package have arrived; `total` is None where the server does not say."""
+    """Download progress for one package. `total` is None if the size is unknown."""
 
     address: ProviderAddress
     version: Version
@@ -45,7 +46,7 @@ class PackageProgress(Struct, frozen=True, kw_only=True):
 
 
 class PackageChecked(Struct, frozen=True, kw_only=True):
-    """One package was hashed, or could not be; `outcome` is a word for the screen."""
+    """Hashing a package finished or failed. `outcome` is display text."""
 
     address: ProviderAddress
     version: Version
@@ -55,17 +56,17 @@ class PackageChecked(Struct, frozen=True, kw_only=True):
 
 
 class RequestSent(Struct, frozen=True, kw_only=True):
-    """A server is asked, and has not answered yet."""
+    """A request was sent and is awaiting a response."""
 
     number: int
-    """Of this run; what else is told of the request has it, too."""
+    """Identifies the request in later events of this run."""
     host: str
-    """In comparison form, with its port where that is not the usual one."""
+    """Normalised hostname, including a non-default port."""
     stage: Stage
 
 
 class BytesArrived(Struct, frozen=True, kw_only=True):
-    """Bytes of a package have come in answer to a request; `total` is None where the server does not say."""
+    """Download progress for one request. `total` is None if the size is unknown."""
 
     number: int
     received: int
@@ -73,13 +74,13 @@ class BytesArrived(Struct, frozen=True, kw_only=True):
 
 
 class RequestEnded(Struct, frozen=True, kw_only=True):
-    """A request was answered, failed, or was given up."""
+    """A request completed, failed or was cancelled."""
 
     number: int
 
 
 class RetryScheduled(Struct, frozen=True, kw_only=True):
-    """A request failed in a way that may pass; it is asked again after `delay` seconds."""
+    """A request failed with a transient error and will be retried after `delay` seconds."""
 
     url: str
     stage: Stage
@@ -91,19 +92,19 @@ class RetryScheduled(Struct, frozen=True, kw_only=True):
 
 
 class ProviderAudited(Struct, frozen=True, kw_only=True):
-    """The audit of one release is complete; its place in the plan tells which."""
+    """The audit of one release is complete."""
 
     audit: Audit
 
 
 class EarlierAudited(Struct, frozen=True, kw_only=True):
-    """The versions that were locked before are audited, too: documents and signatures, no packages."""
+    """Metadata and signatures of the previously locked versions were audited. Their packages were not."""
 
     audits: tuple[Audit, ...]
 
 
 class AuditFinished(Struct, frozen=True, kw_only=True):
-    """Nothing more comes."""
+    """The final event."""
 
 
 AuditEvent = (
@@ -123,4 +124,4 @@ Report = Callable[[AuditEvent], None]
 
 
 def ignore(event: AuditEvent) -> None:
-    """Report to nobody."""
+    """Discard the event."""

@@ -1,8 +1,7 @@
-"""Observations: one thing seen about one hash, with its evidence.
+"""Observations: individual pieces of evidence about a hash.
 
-A source states what it observed and nothing more: a mirror's word never becomes *reported by registry*, and what was
-computed from a package that its own source could not authenticate is marked as refused. Whether an observation counts
-is its `vouches`; an observation that does not count is kept and shown, since it is evidence too.
+A mirror's claim is never recorded as reported by the registry, and hashes of a package that failed its source's
+authentication are marked `refused`. `vouches` is True for accepted observations. Rejected ones are still reported.
 """
 
 from __future__ import annotations
@@ -21,8 +20,6 @@ from lockwarden.core.values.signing_keys import SignatureState
 
 
 class ObservationKind(LabelledEnum):
-    """The sort of thing that was seen."""
-
     SIGNED_BY = "signed by", "signed by"
     REPORTED_BY_REGISTRY = "reported by registry", "reported by registry"
     REPORTED_BY_TRUSTED_MIRROR = "reported by trusted mirror", "reported by trusted mirror"
@@ -32,7 +29,7 @@ class ObservationKind(LabelledEnum):
 
 
 class ListShape(LabelledEnum):
-    """Where in an origin registry's answer a hash stood."""
+    """The part of the origin registry's response that listed a hash."""
 
     SUMS = "SHA256SUMS", "SHA256SUMS"
     PACKAGES = "packages", "packages"
@@ -49,7 +46,7 @@ class Basis(LabelledEnum):
 
 
 class Document(Struct, frozen=True, kw_only=True):
-    """A document that a source answered with, as evidence: where it came from and which bytes it was."""
+    """The location and digest of a document that a source served."""
 
     name: str
     url: str
@@ -59,28 +56,28 @@ class Document(Struct, frozen=True, kw_only=True):
 
 
 class SignedBy(Struct, frozen=True, kw_only=True):
-    """A GPG signature covers a document that lists the hash. It proves nothing about who holds the key.
+    """A GPG signature covers a document that lists the hash. This does not prove who owns the key.
 
-    Signatures of other schemes are `OtherSignature`, so that no rule about GPG's ever takes one for the other.
+    Other schemes use `OtherSignature`, so that GPG rules never apply to them by accident.
     """
 
     kind: ClassVar = ObservationKind.SIGNED_BY
     source: str
     document: Document
     line: int | None
-    """Line of the hash in the document, from 1."""
+    """1-based line of the hash in the document."""
     file_name: str
     platform: Platform | None
     fingerprint: str
-    """Of the primary key."""
+    """Fingerprint of the primary key."""
     signing_fingerprint: str
-    """Of the key or subkey that made the signature."""
+    """Fingerprint of the key or subkey that made the signature."""
     state: SignatureState
     valid_when_signed: bool
     signed_at: datetime | None
     scheme: ClassVar = SignatureScheme.GPG
     refused: str = ""
-    """Why this does not count, beyond the signature's own state."""
+    """Reason for rejection, other than the signature's state."""
     signed_after_expiry: bool = False
     """See `KeyJudgement.signed_after_expiry`."""
 
@@ -101,7 +98,7 @@ class SignedBy(Struct, frozen=True, kw_only=True):
 
 
 class ReportedByRegistry(Struct, frozen=True, kw_only=True):
-    """The origin registry itself lists the hash. Only the signed shape is covered by a signature."""
+    """The origin registry lists the hash. Only the SHA256SUMS shape can be covered by a signature."""
 
     kind: ClassVar = ObservationKind.REPORTED_BY_REGISTRY
     source: str
@@ -114,12 +111,11 @@ class ReportedByRegistry(Struct, frozen=True, kw_only=True):
 
     @property
     def vouches(self) -> bool:
-        """The list it stands in was not refused."""
         return not self.refused
 
 
 class ReportedByTrustedMirror(Struct, frozen=True, kw_only=True):
-    """A mirror that is trusted lists the hash, and at least one hash it lists matched a downloaded package."""
+    """A trusted mirror lists the hash, and at least one of its listed hashes matched a downloaded package."""
 
     kind: ClassVar = ObservationKind.REPORTED_BY_TRUSTED_MIRROR
     source: str
@@ -129,12 +125,11 @@ class ReportedByTrustedMirror(Struct, frozen=True, kw_only=True):
 
     @property
     def vouches(self) -> bool:
-        """The mirror's list was not refused."""
         return not self.refused
 
 
 class ListedByMirror(Struct, frozen=True, kw_only=True):
-    """A mirror claims the hash. A bare claim: it never counts."""
+    """An untrusted mirror lists the hash. This is never accepted as evidence."""
 
     kind: ClassVar = ObservationKind.LISTED_BY_MIRROR
     source: str
@@ -144,12 +139,11 @@ class ListedByMirror(Struct, frozen=True, kw_only=True):
 
     @property
     def vouches(self) -> bool:
-        """Never: nobody who could know stands behind it."""
         return False
 
 
 class ComputedLocally(Struct, frozen=True, kw_only=True):
-    """The hash was computed here from a package that the source gave out, whoever made that package."""
+    """The hash was computed from a package that the source served. This does not prove who built it."""
 
     kind: ClassVar = ObservationKind.COMPUTED_LOCALLY
     source: str
@@ -160,24 +154,23 @@ class ComputedLocally(Struct, frozen=True, kw_only=True):
     package_zh: Hash | None
     """The `zh` of the archive it was computed from; None for a directory."""
     computed_on: datetime | None = None
-    """When it was computed from bytes with this digest that were not fetched from the source again; None where the
-    source's bytes were hashed for this audit."""
+    """When the cached hash was computed, or None if the package was fetched during this audit."""
     refused: str = ""
-    """Why the package does not count: its source's own authentication failed."""
+    """Why the package failed its source's authentication, if it did."""
     recorded: bool = False
-    """It was computed by whoever made an evidence bundle, on the day told, and not here."""
+    """Whether the hash was computed by the creator of an evidence bundle rather than locally."""
 
     @property
     def vouches(self) -> bool:
-        """The package passed whatever check its source has for it."""
+        """Whether the package passed its source's checks."""
         return not self.refused
 
 
 class OtherSignature(Struct, frozen=True, kw_only=True):
-    """A signature of another scheme than GPG covers a document that leads to the hash.
+    """A non-GPG signature covers a document that references the hash.
 
-    It neither helps nor harms what GPG says. Nobody but the operator brings the keys for it, so that without a rule of
-    the policy it counts for nothing, however good it is.
+    It is independent of GPG results. Its keys come only from the policy, so even a good signature is not accepted
+    without a matching rule.
     """
 
     kind: ClassVar = ObservationKind.SIGNED_OTHERWISE
@@ -188,7 +181,7 @@ class OtherSignature(Struct, frozen=True, kw_only=True):
 
     @property
     def vouches(self) -> bool:
-        """A good signature by somebody whom the policy names for the provider."""
+        """Whether the signature is good and the policy trusts its signer for this provider."""
         return self.signature.counts and not self.refused
 
 

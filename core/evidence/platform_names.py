@@ -1,4 +1,4 @@
-"""What a platform's name may be a slip of. Pure."""
+"""Suggestions for misspelled platform names."""
 
 from __future__ import annotations
 
@@ -7,15 +7,15 @@ from lockwarden.core.values.platforms import POPULARITY, Platform
 
 
 def meant_platform(platform: Platform, audit: Audit | None) -> str:
-    """The name that a platform's looks like; empty where nothing does, or where a source or many people know it.
+    """Return a similar platform name, or an empty string if there is none or `platform` is already known.
 
-    It is for a question: a platform that nobody asked has a package for may exist all the same.
+    This is only a suggestion: a platform may exist although no queried source lists it.
     """
-    answers = () if audit is None else audit.source_answers
-    known = frozenset[Platform]().union(*(answer.platforms or () for answer in answers))
-    if platform in known or str(platform) in POPULARITY:
+    results = () if audit is None else audit.source_answers
+    listed = frozenset[Platform]().union(*(result.platforms or () for result in results))
+    if platform in listed or str(platform) in POPULARITY:
         return ""
     from difflib import get_close_matches
 
-    alike = get_close_matches(str(platform).lower(), sorted({*map(str, known), *POPULARITY}), n=1)
-    return "".join(alike)
+    matches = get_close_matches(str(platform).lower(), sorted({*map(str, listed), *POPULARITY}), n=1)
+    return "".join(matches)

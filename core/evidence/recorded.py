@@ -1,4 +1,4 @@
-"""That the answers of an audit were not heard now, but told by an evidence bundle, and who vouches for that."""
+"""Provenance of audit results replayed from an evidence bundle."""
 
 from __future__ import annotations
 
@@ -11,41 +11,41 @@ _DAY = timedelta(days=1)
 
 
 class RecordedEvidence(Struct, frozen=True, kw_only=True):
-    """One evidence bundle, as it stands when it is used."""
+    """An evidence bundle's metadata and trust status at the time of use."""
 
     digest: str
     """SHA-256 of the file, in hexadecimal digits."""
     made: datetime
-    """When it was made, by its own word."""
+    """The creation time that the bundle claims."""
     age: timedelta
-    """How long ago that was; below zero where it claims to be from the future."""
+    """Negative if the bundle is dated in the future."""
     tool: str
-    """The version that made it, by its own word."""
+    """The Lockwarden version that the bundle claims."""
     signer: str = ""
-    """Who signed it, of those that the operator named; empty where nobody did."""
+    """The trusted signer's name, or empty if there is none."""
     fingerprint: str = ""
-    """Of the key that signed it, whoever holds it."""
+    """Fingerprint of the signing key, trusted or not."""
     doubt: str = ""
-    """Why nobody vouches for it, the end of a sentence; empty where somebody does."""
+    """Why the bundle is not trusted. Empty if it is."""
 
     @property
     def vouched(self) -> bool:
-        """Whether somebody whom the operator named has signed it."""
+        """Whether a trusted key signed the bundle."""
         return bool(self.signer) and not self.doubt
 
     @property
     def when(self) -> str:
-        """When it was made, and how long ago, in words."""
+        """The creation time and age, for display."""
         return f"{self.made:%Y-%m-%d %H:%M} UTC, {age_in_words(self.age)}"
 
     @property
     def maker(self) -> str:
-        """Who made it, in words."""
+        """The creator, for display."""
         return self.signer if self.vouched else "whoever made it"
 
 
 def age_in_words(age: timedelta) -> str:
-    """An age in words, rounded down."""
+    """Format an age, rounding down."""
     if age < -timedelta(minutes=5):
         return "which is in the future"
     if age < _HOUR:

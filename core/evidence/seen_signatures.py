@@ -1,7 +1,7 @@
-"""Signatures beside GPG's as a source gave them out, and what became of them under the keys of a policy.
+"""Non-GPG signatures found at a source, and their verification state.
 
-A source finds a signature and takes it apart. Whose it is can only be told by who brings the keys, which is the policy;
-so until then the state of a well-formed one is that no known key made it, and it carries what has to be verified.
+Sources only parse signatures, because the keys come from the policy. Until the policy is applied, a well-formed
+signature has the state NO_KNOWN_KEY and carries the data to verify.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from lockwarden.core.values.signature_schemes import (
 )
 
 _UNBOUND: Final = frozenset({SignedKind.OCI_INDEX, SignedKind.OCI_MANIFEST})
-"""Documents that stay signed when somebody copies them to another place, or gives an old one a newer tag."""
+"""Documents whose signature stays valid when they are copied to another repository or retagged."""
 
 
 class MaterialKind(StrEnum):
@@ -35,65 +35,63 @@ class MaterialKind(StrEnum):
 
 
 class SignatureMaterial(Struct, frozen=True, kw_only=True):
-    """What a well-formed signature has to be verified by, once somebody brings keys."""
+    """The data needed to verify a signature once keys are available."""
 
     kind: MaterialKind
     signed: bytes
-    """For a key the exact bytes that were signed; for a bundle the bundle itself."""
+    """The signed bytes for KEY, or the bundle itself for IDENTITY_BUNDLE."""
     signature: bytes = b""
     hint: str = ""
-    """The fingerprint of the key that it names, `sha256:` and digits. Nobody signed that: it orders the keys to try."""
+    """The claimed key fingerprint (`sha256:...`). It is unsigned, so it only orders the keys to try."""
     after: EvidenceState = EvidenceState.GOOD
-    """What it comes to once the signature is right: what was signed may be something else than what it lies beside."""
+    """The state to use if the signature verifies. The signed payload may describe a different artifact."""
     after_detail: str = ""
 
 
 class SeenSignature(Struct, frozen=True, kw_only=True):
-    """One signature, whatever came of it."""
+    """A signature and its verification result."""
 
     scheme: SignatureScheme
     signer: Signer
-    """While no known key made it, what it says of itself."""
+    """Self-declared until a known key verifies the signature."""
     document: SignedDocument
     state: EvidenceState
     detail: str = ""
-    """The reason behind the state in a few words, where there is one."""
+    """Short reason for the state, if any."""
     signed_at: datetime | None = None
-    """A time that a log or a time-stamping authority proves; None where none does."""
+    """The time proven by a transparency log or timestamp authority, if any."""
     log: LogState = LogState.NONE
     claims: tuple[tuple[str, str], ...] = ()
-    """What the signer states beside: signed, and proven by nothing."""
+    """Additional claims by the signer. They are signed but not verified."""
     found_at: str = ""
-    """Where the signature lay."""
     rule: str = ""
-    """The rule of the policy that names the signer for this provider; only under one it counts."""
+    """The policy rule that trusts the signer for this provider. Required for acceptance."""
     material: SignatureMaterial | None = None
 
     @property
     def counts(self) -> bool:
-        """A good signature by somebody whom the policy names for the provider."""
+        """Whether the signature is good and the policy trusts its signer for this provider."""
         return self.state is EvidenceState.GOOD and bool(self.rule)
 
 
 def signature_in_words(seen: SeenSignature) -> str:
-    """What came of one signature that is not GPG's. It never says more than was checked."""
-    what = seen.document.name or str(seen.document.kind)
-    who = seen.signer.name
-    when = f" on {seen.signed_at:%Y-%m-%d}" if seen.signed_at else ""
-    why = f": {seen.detail}" if seen.detail else ""
+    """Describe the verification result of a non-GPG signature."""
+    document = seen.document.name or str(seen.document.kind)
+    signer = seen.signer.name
+    date = f" on {seen.signed_at:%Y-%m-%d}" if seen.signed_at else ""
+    detail = f": {seen.detail}" if seen.detail else ""
     if seen.state is EvidenceState.GOOD:
-        known = "" if seen.rule else ", whom no rule of the policy names for this provider"
+        untrusted = "" if seen.rule else ", whom no rule of the policy names for this provider"
         unbound = ", which itself names neither provider nor version," if seen.document.kind in _UNBOUND else ""
-        return f"{what}{unbound} is signed{when} by {who} ({seen.scheme}){known}{why}"
+        return f"{document}{unbound} is signed{date} by {signer} ({seen.scheme}){untrusted}{detail}"
     if seen.state is EvidenceState.NO_KNOWN_KEY:
-        named = f" that names itself {who}" if who else ""
-        return f"{what} is signed by an unknown key{named} ({seen.scheme}), which proves nothing{why}"
-    named = f" of {who}" if who else ""
-    return f"{what} has a signature{named} ({seen.scheme}) that does not count, {seen.state.label}{why}"
+        attribution = f" that names itself {signer}" if signer else ""
+        return f"{document} is signed by an unknown key{attribution} ({seen.scheme}), which proves nothing{detail}"
+    attribution = f" of {signer}" if signer else ""
+    return f"{document} has a signature{attribution} ({seen.scheme}) that does not count, {seen.state.label}{detail}"
 
 
 def signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
-    """What the words about a signature rest on."""
     claims = tuple(f"the signer states {name}: {value}" for name, value in seen.claims)
     proven = "time proven" if seen.signed_at else "no time proven"
     return (

@@ -1,13 +1,11 @@
-"""What a client would record in the lock file after `providers lock`, by its own rule.
+"""Predict the hashes that `providers lock` would add to a lock file.
 
-OpenTofu's rule (its installer, since 1.10): the `h1` of each installed package, what was verified against a promise of
-the source, and of the rest what it trusts. It trusts all that the registry reports for providers of its own default
-registry while signature validation is not enforced, and elsewhere only hashes that a signature covers. Terraform
-records the signed hashes and, from mirrors, the `h1` alone. Hashes already locked stay; they are not this module's
-business.
+OpenTofu (1.10 and later) records each installed package's `h1`, advertised hashes that it verified, and trusted hashes.
+It trusts everything its default registry reports unless signatures are enforced, and only signed hashes from other
+registries. Terraform records signed hashes, and only the `h1` from mirrors. Existing hashes are not considered here.
 
-One extension, which the design of per-hash dispositions asks for: the `zh` of a filesystem mirror's packed archive
-counts as verified locally for OpenTofu.
+One extension follows from per-hash dispositions: for OpenTofu, the `zh` of an archive in a filesystem mirror is treated
+as verified locally.
 """
 
 from __future__ import annotations
@@ -25,17 +23,16 @@ _READ_BY_CLIENTS: Final = frozenset({ListShape.SUMS, ListShape.PACKAGES})
 
 
 def recorded(audit: Audit, *, settings: ClientSettings, platforms: frozenset[Platform]) -> dict[Hash, str]:
-    """Hashes that the client would record for these platforms from these sources, each with the reason.
+    """Map each hash that the client would record to the reason.
 
-    Nothing is recorded from a source whose packages the client would refuse. That a hash is recorded says what a client
-    does, not that the hash is right.
+    Sources whose packages the client rejects contribute nothing. A recorded hash is not necessarily authentic.
     """
-    found: dict[Hash, str] = {}
-    for answer in audit.source_answers:
-        for hash_, reason in _of_answer(answer, audit.address.hostname.ascii, settings, platforms):
+    reasons: dict[Hash, str] = {}
+    for result in audit.source_answers:
+        for hash_, reason in _of_answer(result, audit.address.hostname.ascii, settings, platforms):
             if hash_.usable:
-                found.setdefault(hash_, reason)
-    return found
+                reasons.setdefault(hash_, reason)
+    return reasons
 
 
 def _of_answer(
@@ -56,21 +53,23 @@ def _of_package(package: PackageFacts, kind: SourceKind, settings: ClientSetting
     if package.h1_directory is not None:
         yield package.h1_directory, f"computed from the {package.platform} package"
     if kind is SourceKind.DIRECT or settings.client is Client.OPENTOFU:
-        for promise in sorted(package.promised):
-            yield promise, f"the {package.platform} package matches what its source promised"
+        for advertised in sorted(package.promised):
+            yield advertised, f"the {package.platform} package matches what its source promised"
     if kind is SourceKind.FILESYSTEM_MIRROR and settings.client is Client.OPENTOFU and package.zh is not None:
         yield package.zh, f"computed from the {package.platform} archive in the filesystem mirror"
 
 
 def _trusted(answer: SourceAnswer, host: str, settings: ClientSettings) -> Iterator[tuple[Hash, str]]:
-    by_report = settings.takes_unsigned(host)
+    accepts_unsigned = settings.takes_unsigned(host)
     for hash_, observation in answer.observations:
         match observation:
             case SignedBy() if observation.vouches:
                 yield hash_, f"signed by {observation.key_id}"
-            case ReportedByRegistry() if by_report and observation.vouches and observation.shape in _READ_BY_CLIENTS:
+            case ReportedByRegistry() if (
+                accepts_unsigned and observation.vouches and observation.shape in _READ_BY_CLIENTS
+            ):
                 yield hash_, "reported by the default registry"
-            case ReportedByTrustedMirror() if by_report and observation.vouches:
+            case ReportedByTrustedMirror() if accepts_unsigned and observation.vouches:
                 yield hash_, "reported by a trusted mirror"
             case _:
                 pass

@@ -1,4 +1,4 @@
-"""Source answers: what one source said about one provider version; and audits: all of them for a provider version."""
+"""Per-source results for a provider version, and the audit that collects them."""
 
 from __future__ import annotations
 
@@ -25,12 +25,10 @@ from lockwarden.core.values.signing_keys import Conclusion, KeyJudgement, KeySee
 from lockwarden.core.values.versions import Version
 
 DIRECT: Final = "direct"
-"""Stands for each provider's own origin registry."""
+"""Source ID for each provider's origin registry."""
 
 
 class SourceKind(LabelledEnum):
-    """The kinds of places packages come from."""
-
     DIRECT = "direct", "direct"
     NETWORK_MIRROR = "network mirror", "network mirror"
     FILESYSTEM_MIRROR = "filesystem mirror", "filesystem mirror"
@@ -40,7 +38,7 @@ class SourceKind(LabelledEnum):
 
 
 class SourceRef(Struct, frozen=True, kw_only=True):
-    """Which source: a short name that is unique in an audit, its kind, and where it is."""
+    """Identifies a source. `id` is unique within an audit."""
 
     id: str
     kind: SourceKind
@@ -48,19 +46,19 @@ class SourceRef(Struct, frozen=True, kw_only=True):
 
     @property
     def is_origin(self) -> bool:
-        """Whether the source is the origin registry, which alone may report hashes as its own."""
+        """Whether the source is the provider's origin registry."""
         return self.kind is SourceKind.DIRECT
 
 
 class Problem(Struct, frozen=True, kw_only=True):
-    """Something that a person should know about a source's answer or an entry, beyond the verdict on one hash."""
+    """A finding about a source or lock file entry, separate from the hash verdicts."""
 
     code: ProblemCode
     severity: Severity
     message: str
     hint: str = ""
     source: str = ""
-    """The source's id, or empty when the problem is of the entry itself."""
+    """The source ID, or empty if the problem concerns the entry itself."""
     subject: str = ""
     """Distinguishes problems of one entry that share a code, such as two missing platforms. Never prose."""
     cause: Cause | None = None
@@ -68,7 +66,7 @@ class Problem(Struct, frozen=True, kw_only=True):
 
 
 class Outcome(LabelledEnum):
-    """How a question to a source ended. *Not there* and *no answer* are different facts."""
+    """The result of a query. NOT_THERE is a definite response; NO_ANSWER is a failure to get one."""
 
     ANSWERED = "answered", "answered"
     NOT_THERE = "not there", "not there"
@@ -77,7 +75,7 @@ class Outcome(LabelledEnum):
 
 
 class PackageFacts(Struct, frozen=True, kw_only=True):
-    """One platform's package at one source: where it is, what its bytes hash to, and what a client would make of it."""
+    """The location, computed hashes and installability of one platform's package at one source."""
 
     platform: Platform
     outcome: Outcome
@@ -87,17 +85,16 @@ class PackageFacts(Struct, frozen=True, kw_only=True):
     """Bytes of the archive."""
     zh: Hash | None = None
     h1_archive: Hash | None = None
-    """`h1` over the archive's entries, directory entries listed."""
+    """`h1` of the archive's entries, including directory entries."""
     h1_directory: Hash | None = None
-    """`h1` of the directory that a client would extract, which is the one that it records."""
+    """`h1` of the extracted directory. This is the one that clients record."""
     promised: frozenset[Hash] = frozenset()
-    """Hashes that the source promised for this package and that its bytes keep."""
+    """Hashes that the source advertised and the package matches."""
     client_refusal: str = ""
-    """Why a client would refuse to install it from here with an empty lock file; empty when it would not."""
+    """Why a client would reject the package even with an empty lock file. Empty if it would not."""
     detail: str = ""
-    """Why there is no package, when there is none."""
+    """Why the package is unavailable, if it is."""
     hint: str = ""
-    """What may help to get it; empty when nothing is known to."""
     cause: Cause | None = None
     """Identifies the failure that `detail` describes."""
 
@@ -113,38 +110,38 @@ class PackageFacts(Struct, frozen=True, kw_only=True):
 
 
 class OciChain(Struct, frozen=True, kw_only=True):
-    """How a package was reached in an OCI registry: every step after the tag is named by the digest of its bytes."""
+    """The path from an OCI tag to a package. Every step after the tag is content-addressed."""
 
     repository: str
     """Registry and path."""
     tag: str
     index_digest: str = ""
-    """What the tag led to when it was read, whatever it is; empty when it was not learned."""
+    """The digest that the tag resolved to, or empty if unknown."""
     platform: Platform | None = None
-    """None where the chain ends before it divides by platform."""
+    """None if resolution stopped before a platform was selected."""
     manifest_digest: str = ""
     layer_digests: tuple[str, ...] = ()
-    """As the manifest names them, lowest first. A package that is an archive has one, whose digits are its `zh`."""
+    """In manifest order. An archive package has one layer, whose digest is its `zh`."""
     credentials: str = ""
-    """Where the credentials came from that the registry was asked with, or `anonymous`; never a secret."""
+    """Where the credentials came from, or `anonymous`. Never a secret."""
 
 
 class HashList(Struct, frozen=True, kw_only=True):
-    """A list of one scheme's hashes that the origin registry stands behind."""
+    """The hashes of one scheme that the origin registry publishes."""
 
     scheme: str
     documents: tuple[Document, ...]
     hashes: frozenset[Hash]
     complete: bool
-    """The list covers every platform of the release, so that absence from it means something."""
+    """Whether the list covers every platform, so that a hash's absence is conclusive."""
     authenticated: bool
-    """A signature that counts covers every document of it."""
+    """Whether an accepted signature covers every document."""
     signers: frozenset[str] = frozenset()
-    """Primary fingerprints of the keys whose signature counts."""
+    """Primary fingerprints of the keys with accepted signatures."""
 
 
 class DocumentSignature(Struct, frozen=True, kw_only=True):
-    """What the offered keys say of one signed document, and what a client would conclude."""
+    """A document's verification result for each offered key, and the client's conclusion."""
 
     document: Document
     judgements: tuple[KeyJudgement, ...]
@@ -153,96 +150,94 @@ class DocumentSignature(Struct, frozen=True, kw_only=True):
 
 
 class Unlisted(Struct, frozen=True, kw_only=True):
-    """What a mirror answers for a version that its list does not name. A client asks for that where another method
-    lists the version."""
+    """A mirror's response for a version missing from its index.
+
+    Clients request such a version when another installation method lists it.
+    """
 
     platforms: frozenset[Platform] = frozenset()
-    """The platforms that it gives packages for all the same."""
+    """The platforms that the mirror serves regardless."""
     failure: str = ""
-    """Why it gives no list of archives, one sentence; empty where it gives one."""
+    """Why the archive list is unavailable. Empty on success."""
 
 
 class SourceAnswer(Struct, frozen=True, kw_only=True):
-    """What one source said about one provider version. A failed source is a value here, never an exception."""
+    """One source's result for one provider version. Failures are values, not exceptions."""
 
     source: SourceRef
     outcome: Outcome
     detail: str = ""
-    """Why there is no answer, or what is not there; one sentence."""
+    """Why the query failed, or what was not found."""
     hint: str = ""
-    """What may help to get one; empty when nothing is known to."""
     cause: Cause | None = None
     """Identifies the failure that `detail` describes."""
     ended_at: Stage | None = None
-    """The request that failed, or that was answered with “not there”; None where none did."""
+    """The request that failed or returned "not found", if any."""
     unlisted: Unlisted | None = None
-    """None where it was not asked for, which is usual."""
+    """None unless an unlisted version was requested."""
     observations: tuple[tuple[Hash, Observation], ...] = ()
     packages: tuple[PackageFacts, ...] = ()
     platforms: frozenset[Platform] | None = None
-    """Every platform of the release that the source knows of; None when it does not say."""
+    """The release's platforms, or None if the source does not list them."""
     absent: frozenset[Platform] = frozenset()
-    """Those of them of which there is certainly no package: the source has none, and no list of packages names one."""
+    """Listed platforms that certainly have no package: none is served and no checksum list names one."""
     lists: tuple[HashList, ...] = ()
     signatures: tuple[DocumentSignature, ...] = ()
     keys: tuple[KeySeen, ...] = ()
     problems: tuple[Problem, ...] = ()
     chains: tuple[OciChain, ...] = ()
-    """How the packages were reached, where the source is an OCI mirror; one a platform that was looked at."""
+    """For an OCI mirror, one chain per inspected platform."""
     other_signatures: tuple[SeenSignature, ...] = ()
-    """Every signature beside GPG's that was found, also those that cover no hash that is known or are worth nothing."""
+    """All non-GPG signatures found, including invalid ones and those that cover no known hash."""
     signature_gaps: tuple[str, ...] = ()
-    """Where nobody could look for such signatures; sentences. While there are any, none is not “unsigned”."""
+    """Failed lookups of non-GPG signatures. If there are any, the release must not be reported as unsigned."""
     token_hosts: tuple[str, ...] = ()
-    """Hosts in comparison form that were sent the token for this source."""
+    """Normalised hosts that received this source's token."""
 
     def package(self, platform: Platform) -> PackageFacts | None:
-        """The facts about one platform's package, or None when it was not asked for."""
+        """Return the package for `platform`, or None if it was not requested."""
         return next((package for package in self.packages if package.platform == platform), None)
 
 
 class Audit(Struct, frozen=True, kw_only=True, dict=True):
-    """All answers about one provider version, in the order of the sources."""
+    """The results of all sources for one provider version, in source order."""
 
     address: ProviderAddress
     version: Version
     source_answers: tuple[SourceAnswer, ...]
     problems: tuple[Problem, ...] = ()
-    """What the operator's own settings mean for it, whatever the sources say."""
+    """Problems caused by the user's settings rather than by a source."""
     chain: tuple[str, ...] = ()
-    """Ids of the sources that are the installation methods of a client for the provider, in its order. Empty where the
-    sources are no such chain, but were named one by one."""
+    """Source IDs of the configured installation methods, in order. Empty if sources were selected explicitly."""
     recorded: RecordedEvidence | None = None
-    """The evidence bundle that told the answers; None where the sources were asked now."""
+    """The evidence bundle that supplied the results, or None for a live audit."""
 
     @cached_property
     def observations(self) -> Mapping[Hash, tuple[Observation, ...]]:
-        """Every observation by the hash that it is about, in the order of the answers."""
-        found: defaultdict[Hash, list[Observation]] = defaultdict(list)
-        for answer in self.source_answers:
-            for hash_, observation in answer.observations:
-                found[hash_].append(observation)
-        return {hash_: tuple(seen) for hash_, seen in found.items()}
+        """Observations grouped by hash, in source order."""
+        by_hash: defaultdict[Hash, list[Observation]] = defaultdict(list)
+        for result in self.source_answers:
+            for hash_, observation in result.observations:
+                by_hash[hash_].append(observation)
+        return {hash_: tuple(observations) for hash_, observations in by_hash.items()}
 
     @cached_property
     def dispositions(self) -> Mapping[Hash, HashDisposition]:
-        """The fold of each hash's observations."""
-        return {hash_: fold(seen) for hash_, seen in self.observations.items()}
+        return {hash_: fold(observations) for hash_, observations in self.observations.items()}
 
     @cached_property
     def summary(self) -> Summary | None:
-        """The one word that OpenTofu would print for what these sources say together.
-
-        None where none of them answered: then nothing is known, and a client would install nothing.
-        """
-        if all(answer.outcome is not Outcome.ANSWERED for answer in self.source_answers):
+        """The authentication result that OpenTofu would print, or None if no source returned the release."""
+        if all(result.outcome is not Outcome.ANSWERED for result in self.source_answers):
             return None
-        kept = any(
-            package.promised and not package.client_refusal for f in self.source_answers for package in f.packages
+        checksum_verified = any(
+            package.promised and not package.client_refusal
+            for result in self.source_answers
+            for package in result.packages
         )
-        return summarize(self.dispositions.values(), promise_kept=kept)
+        return summarize(self.dispositions.values(), promise_kept=checksum_verified)
 
     @cached_property
     def origin(self) -> SourceAnswer | None:
-        """The origin registry's answer, or None when it is not among the sources."""
-        return next((answer for answer in self.source_answers if answer.source.is_origin), None)
+        """The origin registry's result, or None if it is not among the sources."""
+        return next((result for result in self.source_answers if result.source.is_origin), None)

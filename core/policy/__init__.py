@@ -1,1 +1,1 @@
-"""The team's policy: whose keys and which mirrors count for which providers, and what every lock file must have."""
+"""The policy: trusted keys and mirrors per provider, and requirements for lock files."""

@@ -1,8 +1,7 @@
-"""What a policy means for one audit: whose word counts and whose does not, by which rule.
+"""Apply a policy to an audit.
 
-The audit that comes out is the one that went in with two kinds of marks. What a pinned key does not stand behind is
-refused, with the rule. What a trusted mirror lists is reported by it, once one of its packages kept its promise.
-Nothing is added that no source said, and the audit itself stays as it is for all who want to see what was observed.
+Evidence not backed by a pinned key is marked as refused. A trusted mirror's listing is accepted once one of its
+packages matches an advertised hash. No evidence is added, and the original audit remains available.
 """
 
 from __future__ import annotations
@@ -31,95 +30,90 @@ NO_TIME: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 class AppliedPolicy(Struct, frozen=True, kw_only=True):
-    """One audit as the policy has it."""
+    """An audit with a policy applied."""
 
     before_policy: Audit
-    """What the sources said, whatever the policy makes of it."""
     audit: Audit
-    """The same with what the policy refuses and what it trusts."""
+    """The audit with the policy's rejections and trust marked."""
     trusted_mirrors: Mapping[str, Rule] = msgspec.field(default_factory=lambda: MappingProxyType({}))
-    """Ids of the sources that vouch for the provider in the origin's place, with the rule that says so."""
+    """Rules by source ID, for the mirrors trusted in place of the origin."""
     unasked_mirrors: tuple[str, ...] = ()
-    """Mirrors that would vouch and are not among the sources; sentences."""
+    """Messages about trusted mirrors that were not queried."""
     trusted_keys: Mapping[str, Rule] = msgspec.field(default_factory=lambda: MappingProxyType({}))
     """Pinned keys by fingerprint, with the rule."""
     problems: tuple[Problem, ...] = ()
 
     @property
     def alarmed(self) -> bool:
-        """Whether a key signs that the policy does not name."""
+        """Whether the release is signed by a key other than the pinned ones."""
         return any(problem.code == ProblemCode.KEY_CHANGED for problem in self.problems)
 
 
 def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> AppliedPolicy:
-    """What one policy means for the audit; without a rule for its provider, nothing.
+    """Apply one policy's rules for the audited provider.
 
-    `now` is the time at which the windows of keys are judged where a signature proves none.
+    `now` is used to check key validity when a signature has no verified timestamp.
     """
-    given, (audit, told) = audit, _under_other_rules(policy, apply_key_expiry(policy, audit, now), now)
+    original, (audit, signature_findings) = audit, _under_other_rules(policy, apply_key_expiry(policy, audit, now), now)
     keys = policy.keys_for(audit.address)
     if not keys and not policy.mirrors_for(audit.address):
-        return AppliedPolicy(before_policy=given, audit=audit, problems=told)
+        return AppliedPolicy(before_policy=original, audit=audit, problems=signature_findings)
     pins = Pins.of(audit, keys)
-    trusted, distrusted, unasked = _mirrors(policy, audit)
-    source_answers = []
+    trusted, distrusted, unqueried = _mirrors(policy, audit)
+    results = []
     problems: list[Problem] = []
-    for answer in audit.source_answers:
-        if answer.source.id in trusted:
-            source_answers.append(_vouching(answer))
+    for result in audit.source_answers:
+        if result.source.id in trusted:
+            results.append(_vouching(result))
             continue
-        judged = _distrusted(answer) if answer.source.id in distrusted else answer
+        evaluated = _distrusted(result) if result.source.id in distrusted else result
         if keys:
-            judged = pinned(judged, pins)
-            problems += _alarms(answer, keys, pins)
-        source_answers.append(judged)
+            evaluated = pinned(evaluated, pins)
+            problems += _alarms(result, keys, pins)
+        results.append(evaluated)
     return AppliedPolicy(
-        before_policy=given,
-        audit=replace(audit, source_answers=tuple(source_answers)),
+        before_policy=original,
+        audit=replace(audit, source_answers=tuple(results)),
         trusted_mirrors=MappingProxyType(trusted),
-        unasked_mirrors=unasked,
+        unasked_mirrors=unqueried,
         trusted_keys=MappingProxyType({key.fingerprint: key.rule for key in reversed(keys)}),
-        problems=(*problems, *told),
+        problems=(*problems, *signature_findings),
     )
 
 
 def _under_other_rules(policy: Policy, audit: Audit, now: datetime) -> tuple[Audit, tuple[Problem, ...]]:
-    """The audit with the signatures beside GPG's judged, and what of them has to be known."""
     rules = OtherRules.of(policy, audit, now)
-    source_answers = tuple(under_rules(answer, rules) for answer in audit.source_answers)
-    changed = any(result is not other for result, other in zip(source_answers, audit.source_answers, strict=True))
-    judged = replace(audit, source_answers=source_answers) if changed else audit
-    return judged, tuple(signature_problems(judged, ruled=rules.names_somebody))
+    results = tuple(under_rules(result, rules) for result in audit.source_answers)
+    changed = any(result is not other for result, other in zip(results, audit.source_answers, strict=True))
+    evaluated = replace(audit, source_answers=results) if changed else audit
+    return evaluated, tuple(signature_problems(evaluated, ruled=rules.names_somebody))
 
 
 def _mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], frozenset[str], tuple[str, ...]]:
-    """The trusted mirrors among the sources, those whose trust is taken back, and trusted ones that were not asked.
-
-    The first rule for a mirror counts.
-    """
+    """Return the trusted, distrusted, and trusted but unqueried mirrors. The first matching rule wins."""
     rules: dict[str, tuple[bool, Rule]] = {}
     for mirror in policy.mirrors_for(audit.address):
         rules.setdefault(comparable_location(mirror.location), (mirror.trusted, mirror.rule))
-    mirrors = [answer.source for answer in audit.source_answers if not answer.source.is_origin]
-    # Two sources may lead to one place.
-    places = {mirror.id: comparable_location(mirror.location) for mirror in mirrors}
-    ruled = {id_: rules[place] for id_, place in places.items() if place in rules}
-    trusted = {id_: rule for id_, (good, rule) in ruled.items() if good}
-    distrusted = frozenset(id_ for id_, (good, _) in ruled.items() if not good)
-    unasked = tuple(
-        f"{place}, which {rule} trusts, is not among the sources"
-        for place, (good, rule) in rules.items()
-        if good and place not in places.values()
+    mirrors = [result.source for result in audit.source_answers if not result.source.is_origin]
+    # Several sources can share a location.
+    locations = {mirror.id: comparable_location(mirror.location) for mirror in mirrors}
+    matched = {id_: rules[location] for id_, location in locations.items() if location in rules}
+    trusted = {id_: rule for id_, (is_trusted, rule) in matched.items() if is_trusted}
+    distrusted = frozenset(id_ for id_, (is_trusted, _) in matched.items() if not is_trusted)
+    unqueried = tuple(
+        f"{location}, which {rule} trusts, is not among the sources"
+        for location, (is_trusted, rule) in rules.items()
+        if is_trusted and location not in locations.values()
     )
-    return trusted, distrusted, unasked
+    return trusted, distrusted, unqueried
 
 
 def _vouching(answer: SourceAnswer) -> SourceAnswer:
-    """A trusted mirror's list counts once a package of it was what it promised, as with the clients."""
-    kept = any(package.promised and not package.client_refusal for package in answer.packages)
+    """Accept the mirror's listed hashes if a package matched one of them, as the clients do."""
+    checksum_verified = any(package.promised and not package.client_refusal for package in answer.packages)
 
-    def vouch(observation: Observation) -> Observation:
-        if not kept or not isinstance(observation, ListedByMirror):
+    def promote(observation: Observation) -> Observation:
+        if not checksum_verified or not isinstance(observation, ListedByMirror):
             return observation
         return ReportedByTrustedMirror(
             source=observation.source,
@@ -128,11 +122,13 @@ def _vouching(answer: SourceAnswer) -> SourceAnswer:
             refused=observation.refused,
         )
 
-    return replace(answer, observations=tuple((hash_, vouch(seen)) for hash_, seen in answer.observations))
+    return replace(
+        answer, observations=tuple((hash_, promote(observation)) for hash_, observation in answer.observations)
+    )
 
 
 def _distrusted(answer: SourceAnswer) -> SourceAnswer:
-    def bare(observation: Observation) -> Observation:
+    def demote(observation: Observation) -> Observation:
         if not isinstance(observation, ReportedByTrustedMirror):
             return observation
         return ListedByMirror(
@@ -142,25 +138,24 @@ def _distrusted(answer: SourceAnswer) -> SourceAnswer:
             refused=observation.refused,
         )
 
-    return replace(answer, observations=tuple((hash_, bare(seen)) for hash_, seen in answer.observations))
+    return replace(
+        answer, observations=tuple((hash_, demote(observation)) for hash_, observation in answer.observations)
+    )
 
 
 def _alarms(answer: SourceAnswer, keys: tuple[TrustedKey, ...], pins: Pins) -> Iterator[Problem]:
-    """The key-change alarm: documents of the source are signed, and one of them by none of the pinned keys.
-
-    Without any signature that counts there is none to be alarmed about, and what the keys were pinned for is missing.
-    """
+    """Report a key change if no pinned key signed some signed document, or a missing pin if none is signed."""
     if not answer.source.is_origin:
         return
     by_document = signers_by_document(answer)
     unpinned = {signer for signers in by_document.values() if not signers & pins.fingerprints for signer in signers}
     names = " or ".join(_named(key) for key in keys)
     if unpinned:
-        shown = ", ".join(sorted(unpinned))
+        actual = ", ".join(sorted(unpinned))
         yield Problem(
             code=ProblemCode.KEY_CHANGED,
             severity=Severity.ERROR,
-            message=f"the signing key has changed: the signature is by {shown}, and {pins.rules} names {names}",
+            message=f"the signing key has changed: the signature is by {actual}, and {pins.rules} names {names}",
             hint="ask the provider's maintainers whether they changed their key, by another way than the registry;"
             " approve nothing before they answer",
             source=answer.source.id,
@@ -170,8 +165,8 @@ def _alarms(answer: SourceAnswer, keys: tuple[TrustedKey, ...], pins: Pins) -> I
 
 
 def _missing(answer: SourceAnswer, pins: Pins, names: str) -> Problem:
-    """No signature counts. One of a pinned key may be there all the same: revoked, bad, or over another release."""
-    worthless = next(
+    """Report that no signature was accepted, noting any rejected signature by a pinned key."""
+    rejected = next(
         (
             observation
             for _, observation in answer.observations
@@ -179,12 +174,12 @@ def _missing(answer: SourceAnswer, pins: Pins, names: str) -> Problem:
         ),
         None,
     )
-    if worthless is None:
+    if rejected is None:
         message = f"nothing here is signed by the key that {pins.rules} names: {names}"
         hint = "a registry that drops its keys makes the clients skip the signature; ask the provider's maintainers"
     else:
-        why = worthless.refused or worthless.state.label
-        message = f"the signature by {worthless.fingerprint}, which {pins.rules} names, does not count: {why}"
+        reason = rejected.refused or rejected.state.label
+        message = f"the signature by {rejected.fingerprint}, which {pins.rules} names, does not count: {reason}"
         hint = "ask the provider's maintainers for a release with a good signature of their current key"
     return Problem(
         code=ProblemCode.PINNED_KEY_MISSING,

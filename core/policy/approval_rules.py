@@ -1,4 +1,4 @@
-"""Reads what a policy says of approvals: from where they may come, and who may sign them."""
+"""Parse the policy's `approvals` block."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SETTINGS: Final = ("from_change", "signed", "allowed_signers", "revoked")
 
 
 class ApprovalRules:
-    """The one block of a policy that speaks of approvals."""
+    """Settings for where approvals may come from and who may sign them."""
 
     def __init__(self, *, files: NamedFile | None, diagnostics: BlockDiagnostics) -> None:
         self._files = files
@@ -30,30 +30,30 @@ class ApprovalRules:
         self.revoked: frozenset[str] = frozenset()
 
     def take(self, block: BlockReader) -> None:
-        """Read the block, unless there was one before."""
+        """Parse the block, reporting an error if it is a duplicate."""
         if self._line:
             self._diagnostics.add(
                 block.line, f"approvals are spoken of on line {self._line} already", hint="keep one of the two"
             )
         self._line = block.line
-        before = len(self._diagnostics.diagnostics)
+        error_count = len(self._diagnostics.diagnostics)
         from_change, signed = block.truth("from_change"), block.truth("signed")
-        named, revoked = block.text("allowed_signers"), block.texts("revoked")
-        if (from_change, signed, named, revoked) == (None, None, None, None):
-            if len(self._diagnostics.diagnostics) == before:
+        signers_path, revoked = block.text("allowed_signers"), block.texts("revoked")
+        if (from_change, signed, signers_path, revoked) == (None, None, None, None):
+            if len(self._diagnostics.diagnostics) == error_count:
                 self._diagnostics.add(
                     block.line, "this block says nothing of approvals", hint=f"set {', '.join(SETTINGS)}, or remove it"
                 )
             return
         self.from_change, self.signed = bool(from_change), bool(signed)
         self.revoked = frozenset(key for text in revoked or () if (key := self._key(text)) is not None)
-        if named is not None:
-            self._read_list(named)
+        if signers_path is not None:
+            self._read_list(signers_path)
 
     def _read_list(self, named: PlacedText) -> None:
-        """Read the list, which has to lie beside the policy: then only who may change the policy may change it."""
-        place = posixpath.normpath(named.value)
-        if place.startswith(("/", "..")) or "\\" in place:
+        """Load the file. It must be under the policy's directory so that the same access controls protect both."""
+        path = posixpath.normpath(named.value)
+        if path.startswith(("/", "..")) or "\\" in path:
             self._diagnostics.add(
                 named.line,
                 f"{shown_name(named.value)} does not lie in the policy's folder, nor below it",
@@ -68,7 +68,7 @@ class ApprovalRules:
             self._diagnostics.add(named.line, error.message, hint=error.hint)
 
     def _key(self, text: PlacedText) -> str | None:
-        """A key as a signature shows it: the fingerprint of SSH's, the whole one of minisign's and signify's."""
+        """Parse an SSH fingerprint, or a full minisign or signify public key."""
         try:
             if text.value.startswith("SHA256:"):
                 return read_key_name(text.value, SignatureScheme.SSHSIG)

@@ -1,4 +1,4 @@
-"""Warns about policy rules that miss a provider only because their pattern omits the host."""
+"""Warn about policy rules that miss a provider only because their pattern omits the host."""
 
 from __future__ import annotations
 

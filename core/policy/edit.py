@@ -1,6 +1,6 @@
-"""Adds one rule to a policy file; everything else in it stays as it is, byte for byte.
+"""Append a rule to a policy file, preserving the existing bytes.
 
-What comes out is read again and must say what the file said before, and the new rule at its end.
+The result is parsed again to verify that the new rule is the only change.
 """
 
 from __future__ import annotations
@@ -25,15 +25,15 @@ HEADER: Final = """\
 # Lockwarden holds every lock file of the repository against it.
 """
 _ANYWHERE: Final = Path("/")
-"""Where relative folders start while two readings of one file are compared; it is the same for both."""
+"""Base for relative paths when comparing the policy before and after an edit."""
 _NO_RULE: Final = Rule("", 0)
 
 
 def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Iterable[ProviderPattern]) -> bytes:
-    """The bytes of the policy with one more key that counts for some providers; an empty `owner` is left out.
+    """Return the policy's content with a `signing_key` block appended.
 
-    An owner's name that is too long is cut, since it decides nothing. Raises InputError when the fingerprint is none,
-    OwnFileEditError when the file would not say exactly what it should, such as when it says it already.
+    `owner` is informational: it is omitted if empty and truncated if too long. Raises InputError for an invalid
+    fingerprint, and OwnFileEditError if the result does not parse as expected (for example, a duplicate rule).
     """
     key = TrustedKey(
         rule=_NO_RULE,
@@ -47,19 +47,19 @@ def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Ite
 
 
 def with_mirror(policy: Policy, location: str, trusted: bool, patterns: Iterable[ProviderPattern]) -> bytes:
-    """The bytes of the policy with one more rule about a mirror.
+    """Return the policy's content with a `mirror` block appended.
 
-    `location` may be a source's, or as a policy has it: a relative folder starts at the policy's own. Raises InputError
-    when it is none, OwnFileEditError when the file would not say exactly what it should.
+    A relative `location` is relative to the policy file. Raises InputError for an invalid location, and
+    OwnFileEditError if the result does not parse as expected.
     """
-    normal = mirror_location(location, directory=_ANYWHERE)
-    written = normal if "://" in location else location
-    mirror = TrustedMirror(rule=_NO_RULE, location=normal, trusted=trusted, providers=tuple(patterns))
+    normalized = mirror_location(location, directory=_ANYWHERE)
+    label = normalized if "://" in location else location
+    mirror = TrustedMirror(rule=_NO_RULE, location=normalized, trusted=trusted, providers=tuple(patterns))
     settings: list[NamedValue] = [
         ("trusted", trusted),
         ("providers", tuple(provider.text for provider in mirror.providers)),
     ]
-    return _added(policy, block_text(MIRROR, written, settings), mirror)
+    return _added(policy, block_text(MIRROR, label, settings), mirror)
 
 
 def _added(policy: Policy, block: str, rule: TrustedKey | TrustedMirror) -> bytes:
@@ -74,9 +74,9 @@ def _added(policy: Policy, block: str, rule: TrustedKey | TrustedMirror) -> byte
             hint=error.hint or "look at what the file says already",
         ) from error
     keys, mirrors = len(before.keys), len(before.mirrors)
-    kept = replace(after, data=before.data, keys=after.keys[:keys], mirrors=after.mirrors[:mirrors])
+    existing = replace(after, data=before.data, keys=after.keys[:keys], mirrors=after.mirrors[:mirrors])
     new: tuple[TrustedKey | TrustedMirror, ...] = (*after.keys[keys:], *after.mirrors[mirrors:])
-    added = [replace(each, rule=_NO_RULE) for each in new]
-    if kept != before or added != [rule] or not data.startswith(policy.data):
+    added = [replace(new_rule, rule=_NO_RULE) for new_rule in new]
+    if existing != before or added != [rule] or not data.startswith(policy.data):
         raise OwnFileEditError(f"{path} would not say exactly this rule and what it said before")
     return data

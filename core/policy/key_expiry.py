@@ -24,35 +24,36 @@ def apply_key_expiry(policy: Policy, audit: Audit, now: datetime) -> Audit:
     rule = next((block.rule for block in policy.requirements_for(audit.address) if block.unexpired_keys), None)
     if not copies and rule is None:
         return audit
-    return replace(audit, source_answers=tuple(_update(answer, copies, rule, now) for answer in audit.source_answers))
+    return replace(audit, source_answers=tuple(_update(result, copies, rule, now) for result in audit.source_answers))
 
 
 def _update(answer: SourceAnswer, copies: Sequence[KeyValidity], rule: Rule | None, now: datetime) -> SourceAnswer:
     signers = signers_by_document(answer)
-    judgements = {
-        (signature.document.sha256, judgement.signing_fingerprint): merge_key_copies(judgement, copies, now)
+    evaluations = {
+        (signature.document.sha256, evaluation.signing_fingerprint): merge_key_copies(evaluation, copies, now)
         for signature in answer.signatures
-        for judgement in signature.judgements
-        if judgement.vouches and judgement.fingerprint in signers.get(signature.document.sha256, ())
+        for evaluation in signature.judgements
+        if evaluation.vouches and evaluation.fingerprint in signers.get(signature.document.sha256, ())
     }
-    if not judgements:
+    if not evaluations:
         return answer
 
     def update_observation(observation: Observation) -> Observation:
         if not isinstance(observation, SignedBy) or not observation.vouches:
             return observation
-        judgement = judgements[observation.document.sha256, observation.signing_fingerprint]
-        forbidden = rule is not None and judgement.state is not SignatureState.GOOD
+        evaluation = evaluations[observation.document.sha256, observation.signing_fingerprint]
+        forbidden = rule is not None and evaluation.state is not SignatureState.GOOD
         return replace(
             observation,
-            state=judgement.state,
-            valid_when_signed=judgement.valid_when_signed,
-            signed_after_expiry=judgement.signed_after_expiry,
+            state=evaluation.state,
+            valid_when_signed=evaluation.valid_when_signed,
+            signed_after_expiry=evaluation.signed_after_expiry,
             refused=f"{rule} requires an unexpired key" if forbidden else "",
         )
 
     updated = replace(
-        answer, observations=tuple((hash_, update_observation(seen)) for hash_, seen in answer.observations)
+        answer,
+        observations=tuple((hash_, update_observation(observation)) for hash_, observation in answer.observations),
     )
     rejected = signers_by_document(updated).keys() != signers.keys()
     severity = Severity.ERROR if rejected else Severity.WARNING
@@ -61,8 +62,8 @@ def _update(answer: SourceAnswer, copies: Sequence[KeyValidity], rule: Rule | No
         for problem in answer.problems
         if (problem.code, problem.severity) != (ProblemCode.SIGNING_KEY_EXPIRED, Severity.WARNING)
     ]
-    for judgement in judgements.values():
-        problems += _report(judgement, rule, severity, answer.source.id)
+    for evaluation in evaluations.values():
+        problems += _report(evaluation, rule, severity, answer.source.id)
     updated = replace(updated, problems=tuple(dict.fromkeys(problems)))
     return _reject(updated) if rejected else updated
 
@@ -70,7 +71,10 @@ def _update(answer: SourceAnswer, copies: Sequence[KeyValidity], rule: Rule | No
 def _reject(answer: SourceAnswer) -> SourceAnswer:
     """Withdraw all evidence of a registry whose checksums no longer have an accepted signature."""
     reason = "the policy rejects the signing key as expired or revoked"
-    observations = tuple((hash_, replace(seen, refused=seen.refused or reason)) for hash_, seen in answer.observations)
+    observations = tuple(
+        (hash_, replace(observation, refused=observation.refused or reason))
+        for hash_, observation in answer.observations
+    )
     return replace(answer, observations=observations, lists=())
 
 

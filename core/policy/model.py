@@ -1,4 +1,4 @@
-"""What a policy file says, as frozen values; which of its rules speak of a provider."""
+"""Data model of the policy file, with rule lookup by provider."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ if TYPE_CHECKING:
 
 POLICY_FILE_NAME: Final = ".lockwarden.hcl"
 MAX_BYTES: Final = 1024 * 1024
-"""Size of a policy file. Real ones have a few kilobytes."""
+"""Maximum file size. A typical policy is a few kilobytes."""
 VERSION_IN_IDENTITY: Final = "{version}"
 
 
 class Rule(Struct, frozen=True):
-    """Where in which policy file a rule stands; its text is how sentences name the rule."""
+    """The location of a rule, which messages use to refer to it."""
 
     path: str
-    """As people know the file: relative to the repository or folder it was found in."""
+    """Display path, relative to the repository or directory that contains the policy."""
     line: int
 
     def __str__(self) -> str:
@@ -36,51 +36,51 @@ class Rule(Struct, frozen=True):
 
 
 class TrustedKey(Struct, frozen=True, kw_only=True):
-    """A `signing_key` block for GPG: for its providers, this key counts and no other GPG key that is not named too."""
+    """A GPG `signing_key` block. Its providers accept only pinned GPG keys."""
 
     rule: Rule
     fingerprint: str
-    """All digits of the primary key's fingerprint, upper case."""
+    """The primary key's full fingerprint, in upper case."""
     owner: str
-    """A name for people; it decides nothing."""
+    """Informational only."""
     providers: tuple[ProviderPattern, ...]
     validity: tuple[KeyValidity, ...] = ()
     """From the copy of the key in `public_key`. Empty if the block has none."""
 
 
 class OtherKey(Struct, frozen=True, kw_only=True):
-    """A `signing_key` block of another scheme than GPG: for these providers, what this key signs counts as well.
+    """A non-GPG `signing_key` block. Its providers also accept signatures by this key.
 
-    Unlike a GPG key it narrows nothing: no registry brings such keys, so that there is no other that could stand in.
+    Unlike a GPG pin it excludes no other keys, because registries do not supply keys for these schemes.
     """
 
     rule: Rule
     scheme: SignatureScheme
     fingerprint: str
-    """As the scheme's own tools write it."""
+    """In the format used by the scheme's own tools."""
     owner: str
     providers: tuple[ProviderPattern, ...]
     public_key: bytes = b""
-    """The file that the block names; its fingerprint is the block's. Empty where the scheme needs none."""
+    """Content of the key file, which matches `fingerprint`. Empty if the scheme needs none."""
     not_after: datetime | None = None
-    """What it signs after that counts no more."""
+    """Signatures made after this time are rejected."""
 
 
 class TrustedIdentity(Struct, frozen=True, kw_only=True):
-    """A `signing_identity` block: for these providers, what this issuer's identity signs counts as well."""
+    """A `signing_identity` block. Its providers also accept signatures by this identity."""
 
     rule: Rule
     name: str
-    """For people; it decides nothing."""
+    """Informational only."""
     issuer: str
     subject: str
-    """`{version}` in it stands for the version of the provider."""
+    """May contain `{version}`, a placeholder for the provider version."""
     source_repository: str
-    """Empty where the policy does not bind it."""
+    """Empty if any repository is allowed."""
     source_ref: str
     providers: tuple[ProviderPattern, ...]
     trusted_root: bytes
-    """The file that the block names: whose certificates and logs are believed."""
+    """Content of the trusted root file, which lists the trusted certificate authorities and logs."""
 
     def subject_for(self, version: str) -> str:
         """The identity that may sign a version."""
@@ -92,47 +92,46 @@ class TrustedIdentity(Struct, frozen=True, kw_only=True):
 
 
 class TrustedMirror(Struct, frozen=True, kw_only=True):
-    """A `mirror` block: for the providers of its patterns, what this mirror gives out counts like the origin's."""
+    """A `mirror` block. For its providers, the mirror is trusted like the origin registry."""
 
     rule: Rule
     location: str
-    """As the locations of sources are written: a URL that ends in a slash, `oci://` and a template, or a folder."""
+    """A URL with a trailing slash, an `oci://` template or a directory."""
     trusted: bool
-    """False takes the trust back that a `trust_all_hashes` of the CLI configuration gives."""
+    """False overrides `trust_all_hashes` in the CLI configuration."""
     providers: tuple[ProviderPattern, ...]
 
 
 class PolicyRequirement(Struct, frozen=True, kw_only=True):
-    """A `require` block: what the entries of its providers must have. What is left out is not required."""
+    """A `require` block. Omitted settings impose no requirement."""
 
     rule: Rule
     providers: tuple[ProviderPattern, ...]
     signed: bool = False
-    """Every locked hash, or the archive that it was computed from, stands in a list with a signature that counts."""
+    """Every locked hash, or its archive, must be in a checksum list with an accepted signature."""
     platforms: frozenset[Platform] = frozenset()
-    """Every one of these has a hash of each required scheme (of any, when none is named)."""
+    """Each platform must have a hash of every required scheme, or of any scheme if none is required."""
     schemes: frozenset[str] = frozenset()
-    """The entry has a usable hash of each."""
+    """The entry must have a usable hash of each scheme."""
     signatures: frozenset[SignatureScheme] = frozenset()
-    """Every locked hash, or the archive that it was computed from, is covered by a signature of each that counts."""
+    """Every locked hash, or its archive, must have an accepted signature of each scheme."""
     hosts: frozenset[str] | None = None
-    """Hosts, in comparison form, that providers may come from; None for all."""
+    """Allowed registry hosts, normalised. None allows all."""
     namespaces: frozenset[str] | None = None
-    """Namespaces, in normal form, that providers may have; None for all."""
+    """Allowed namespaces, normalised. None allows all."""
     unexpired_keys: bool = False
     """Reject GPG signatures that have expired or whose key has expired."""
 
 
 class Policy(Struct, frozen=True, kw_only=True):
-    """All rules of one file, in its order. The empty policy, which asks for nothing, has no path.
+    """A parsed policy file, with rules in file order. The default policy is empty.
 
-    Of a lock file that is held against a base several can count; the others are in `also`. What one of them asks for
-    is asked for. What one of them does not trust is not trusted. Each is judged by alone, and the strictest outcome
-    stands. What the methods tell is what any of them says.
+    With a base revision several policies can apply; the additional ones are in `also`. Each is evaluated separately and
+    the strictest result wins. The lookup methods return the rules of all of them.
     """
 
     path: str = ""
-    """As people know the file; empty when there is none."""
+    """Display path. Empty if there is no policy file."""
     data: bytes = b""
     """The exact bytes it was read from."""
     keys: tuple[TrustedKey, ...] = ()
@@ -141,58 +140,58 @@ class Policy(Struct, frozen=True, kw_only=True):
     mirrors: tuple[TrustedMirror, ...] = ()
     requirements: tuple[PolicyRequirement, ...] = ()
     approvals_from_change: bool = False
-    """With a base, approvals that the change itself brings count as well."""
+    """Whether approvals added by the change under review apply."""
     approvals_signed: bool = False
-    """Only approvals that are signed count, by a key that the policy names for the provider."""
+    """Whether approvals must be signed by a key that the policy trusts for the provider."""
     allowed_signers: AllowedSigners = NO_SIGNERS
-    """The list that the policy names: who else may sign approvals, for any provider."""
+    """Additional keys that may sign approvals for any provider."""
     revoked_signers: frozenset[str] = frozenset()
-    """Keys whose signatures over approvals do not count any more, whoever names them."""
+    """Keys that may no longer sign approvals, even if another rule lists them."""
     also: tuple[Policy, ...] = ()
-    """Others that count as much; none of them has any."""
+    """Other policies that apply equally. Their own `also` is empty."""
 
     @property
     def each(self) -> tuple[Policy, ...]:
-        """Every policy that counts, alone."""
+        """Every applicable policy, separately."""
         return (replace(self, also=()), *self.also) if self.also else (self,)
 
     @property
     def lets_changes_approve(self) -> bool:
-        """Whether what a change itself accepts counts, by every policy that does."""
+        """Whether every applicable policy accepts approvals added by the change under review."""
         return all(policy.approvals_from_change for policy in self.each)
 
     @property
     def rules(self) -> Hashable:
-        """What it asks for, wherever that stands: two policies whose rules are equal judge alike."""
-        ruled = (self.keys, self.other_keys, self.identities, self.mirrors, self.requirements)
-        of_approvals = (
+        """The rules without their locations. Policies with equal `rules` give the same results."""
+        groups = (self.keys, self.other_keys, self.identities, self.mirrors, self.requirements)
+        approval_settings = (
             self.approvals_from_change,
             self.approvals_signed,
             self.allowed_signers,
             self.revoked_signers,
         )
-        return tuple(tuple(replace(rule, rule=_NOWHERE) for rule in each) for each in ruled), of_approvals
+        return tuple(tuple(replace(rule, rule=_NOWHERE) for rule in group) for group in groups), approval_settings
 
     def keys_for(self, address: ProviderAddress) -> tuple[TrustedKey, ...]:
-        """The keys that are pinned for a provider; empty when any key counts."""
+        """Return the GPG keys pinned for a provider. If there are none, any key is accepted."""
         return tuple(key for policy in self.each for key in policy.keys if _speaks_of(key.providers, address))
 
     def other_keys_for(self, address: ProviderAddress) -> tuple[OtherKey, ...]:
-        """The keys beside GPG's that count for a provider."""
+        """Return the non-GPG keys trusted for a provider."""
         return tuple(key for policy in self.each for key in policy.other_keys if _speaks_of(key.providers, address))
 
     def identities_for(self, address: ProviderAddress) -> tuple[TrustedIdentity, ...]:
-        """The identities that count for a provider."""
         return tuple(
-            identity for alone in self.each for identity in alone.identities if _speaks_of(identity.providers, address)
+            identity
+            for policy in self.each
+            for identity in policy.identities
+            if _speaks_of(identity.providers, address)
         )
 
     def mirrors_for(self, address: ProviderAddress) -> tuple[TrustedMirror, ...]:
-        """The rules about mirrors that speak of a provider."""
         return tuple(rule for policy in self.each for rule in policy.mirrors if _speaks_of(rule.providers, address))
 
     def requirements_for(self, address: ProviderAddress) -> tuple[PolicyRequirement, ...]:
-        """What is required of a provider's entry."""
         return tuple(
             rule for policy in self.each for rule in policy.requirements if _speaks_of(rule.providers, address)
         )
@@ -210,7 +209,7 @@ _NOWHERE: Final = Rule("", 0)
 
 
 def together(policies: Iterable[Policy]) -> Policy:
-    """One value for policies that all count, the first before the others; those that ask for the same count once."""
+    """Combine policies in order, dropping those with duplicate rules."""
     distinct: dict[Hashable, Policy] = {}
     for policy in policies:
         distinct.setdefault(policy.rules, policy)

@@ -1,4 +1,4 @@
-"""Reads the rules about signers of other schemes than GPG: keys that the operator brings, and identities."""
+"""Parse the policy's non-GPG keys and signing identities."""
 
 from __future__ import annotations
 
@@ -22,16 +22,14 @@ from lockwarden.core.values.signature_schemes import (
 )
 
 NamedFile = Callable[[str], bytes]
-"""The bytes of a file that a rule names; raises InputError when there is none or it cannot be read."""
+"""Reads a file that a rule references. Raises InputError if it is missing or unreadable."""
 LONGEST_OWNER: Final = 256
-"""Characters in the name of a key's owner."""
 _LONGEST_IDENTITY: Final = 2_048
-"""Characters."""
 _T = TypeVar("_T")
 
 
 class OtherSigners:
-    """Collects the rules about other signers of one file."""
+    """Collects the non-GPG signer rules of one policy file."""
 
     def __init__(self, *, path: str, files: NamedFile | None, diagnostics: BlockDiagnostics) -> None:
         self._path = path
@@ -43,20 +41,20 @@ class OtherSigners:
     def take_key(
         self, block: BlockReader, scheme: PlacedText, providers: tuple[ProviderPattern, ...], before: int
     ) -> None:
-        """Add the rule of a `signing_key` block whose scheme is not GPG's, unless something is wrong with it."""
-        known = self._read(scheme, _key_scheme)
+        """Add a non-GPG `signing_key` block if it is valid. `before` is the error count before the block."""
+        parsed_scheme = self._read(scheme, _key_scheme)
         owner = owner_of(block)
         until = block.text("not_after")
         not_after = None if until is None else self._read(until, read_time)
-        if known is None:
+        if parsed_scheme is None:
             return
-        fingerprint = self._read(PlacedText(block.label, block.line), lambda text: _key_name(text, known))
-        public_key = self._public_key(block, known, fingerprint)
+        fingerprint = self._read(PlacedText(block.label, block.line), lambda text: _key_name(text, parsed_scheme))
+        public_key = self._public_key(block, parsed_scheme, fingerprint)
         if fingerprint is not None and len(self._diagnostics.diagnostics) == before:
             self.keys.append(
                 OtherKey(
                     rule=Rule(self._path, block.line),
-                    scheme=known,
+                    scheme=parsed_scheme,
                     fingerprint=fingerprint,
                     owner=owner,
                     providers=providers,
@@ -66,28 +64,28 @@ class OtherSigners:
             )
 
     def _public_key(self, block: BlockReader, scheme: SignatureScheme, fingerprint: str | None) -> bytes:
-        """The key's file, which has to be the key that the block names. An SSH signature brings the key itself."""
-        named = block.text("public_key", required=scheme is SignatureScheme.COSIGN_KEY)
-        if named is not None and scheme in DOCUMENT_SCHEMES:
-            holds = "the signature holds the key" if scheme is SignatureScheme.SSHSIG else "the block names it whole"
+        """Load the `public_key` file, if the scheme needs one, and check it against the block's fingerprint."""
+        setting = block.text("public_key", required=scheme is SignatureScheme.COSIGN_KEY)
+        if setting is not None and scheme in DOCUMENT_SCHEMES:
+            reason = "the signature holds the key" if scheme is SignatureScheme.SSHSIG else "the block names it whole"
             self._diagnostics.add(
-                named.line, f"a key of {scheme} needs no public_key: {holds}", hint="remove the setting"
+                setting.line, f"a key of {scheme} needs no public_key: {reason}", hint="remove the setting"
             )
             return b""
-        data = None if named is None else self._named_file(named)
-        if named is None or not data:
+        data = None if setting is None else self._named_file(setting)
+        if setting is None or not data:
             return b""
-        held = self._read(PlacedText(named.value, named.line), lambda name: _fingerprint_in(name, data))
-        if held is not None and fingerprint is not None and held != fingerprint:
+        actual = self._read(PlacedText(setting.value, setting.line), lambda name: _fingerprint_in(name, data))
+        if actual is not None and fingerprint is not None and actual != fingerprint:
             self._diagnostics.add(
-                named.line,
-                f"the key in {shown_name(named.value)} is {held}, and the block is of another",
+                setting.line,
+                f"the key in {shown_name(setting.value)} is {actual}, and the block is of another",
                 hint="name the key that is meant; nobody else's may slip in by its file",
             )
         return data
 
     def take_identity(self, block: BlockReader, providers: tuple[ProviderPattern, ...], before: int) -> None:
-        """Add the rule of a `signing_identity` block, unless something is wrong with it."""
+        """Add a `signing_identity` block if it is valid. `before` is the error count before the block."""
         issuer = self._exact(block, "issuer", required=True)
         subject = self._exact(block, "subject", required=True)
         repository = self._exact(block, "source_repository")
@@ -117,7 +115,7 @@ class OtherSigners:
         return b"" if files is None else self._read(named, files)
 
     def _read(self, text: PlacedText, read: Callable[[str], _T]) -> _T | None:
-        """What the text stands for; None, and a complaint, when it stands for nothing."""
+        """Return the parsed value, or record a diagnostic and return None."""
         try:
             return read(text.value)
         except InputError as error:
@@ -126,7 +124,6 @@ class OtherSigners:
 
 
 def owner_of(block: BlockReader) -> str:
-    """The name of a key's owner, for people."""
     owner = block.text("owner")
     if owner is not None and len(owner.value) > LONGEST_OWNER:
         block.diagnostics.add(owner.line, f"the owner's name has more than {LONGEST_OWNER} characters")
@@ -134,12 +131,12 @@ def owner_of(block: BlockReader) -> str:
 
 
 def required_scheme(text: str) -> SignatureScheme:
-    """A scheme whose signatures can be required. Raises InputError."""
+    """Parse an element of `signatures`. Raises InputError."""
     return _scheme(text, SUPPORTED_SCHEMES, "no signature of the scheme {} can be checked here")
 
 
 def _key_name(text: str, scheme: SignatureScheme) -> str:
-    """How a key of the scheme is named: by its fingerprint; whole, where anyone can make another key of its ID."""
+    """Parse a fingerprint, or the full key for schemes whose key IDs can be forged."""
     if scheme not in MINISIGN_SCHEMES:
         return read_key_name(text, scheme)
     try:
@@ -160,8 +157,8 @@ def _key_scheme(text: str) -> SignatureScheme:
 def _scheme(text: str, known: frozenset[SignatureScheme], refusal: str) -> SignatureScheme:
     if text in known:
         return SignatureScheme(text)
-    why = ", which is not supported yet" if text in set(SignatureScheme) else ""
-    raise InputError(refusal.format(shown_name(text)) + why, hint=f"the schemes are {', '.join(sorted(known))}")
+    suffix = ", which is not supported yet" if text in set(SignatureScheme) else ""
+    raise InputError(refusal.format(shown_name(text)) + suffix, hint=f"the schemes are {', '.join(sorted(known))}")
 
 
 def _fingerprint_in(name: str, data: bytes) -> str:

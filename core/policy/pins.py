@@ -1,6 +1,6 @@
-"""Pinned keys: what stands behind a hash once the policy names the keys that count for its provider.
+"""Apply pinned GPG keys to a source's evidence.
 
-A pinned key only narrows: what none of them stands behind is marked as refused, and nothing else changes.
+Pinning only restricts: evidence that no pinned key covers is marked as refused.
 """
 
 from __future__ import annotations
@@ -28,43 +28,43 @@ from lockwarden.core.values.platforms import Platform
 
 
 def signers_by_document(answer: SourceAnswer) -> dict[str, frozenset[str]]:
-    """Primary fingerprints of the keys whose signature counts, by the digest of the document that each signed."""
-    found: defaultdict[str, set[str]] = defaultdict(set)
-    for _, seen in answer.observations:
-        if isinstance(seen, SignedBy) and seen.vouches:
-            found[seen.document.sha256].add(seen.fingerprint)
-    return {digest: frozenset(signers) for digest, signers in found.items()}
+    """Map each document's digest to the primary fingerprints of its accepted signers."""
+    by_digest: defaultdict[str, set[str]] = defaultdict(set)
+    for _, observation in answer.observations:
+        if isinstance(observation, SignedBy) and observation.vouches:
+            by_digest[observation.document.sha256].add(observation.fingerprint)
+    return {digest: frozenset(signers) for digest, signers in by_digest.items()}
 
 
 def documents_read(answer: SourceAnswer) -> bool:
-    """Whether some signed document was had at all; without one, a missing signature says nothing."""
+    """Return whether a checksum document was fetched. Without one, a missing signature is inconclusive."""
     return bool(answer.signatures or answer.lists) or any(
-        isinstance(seen, SignedBy) or (isinstance(seen, ReportedByRegistry) and seen.shape is ListShape.SUMS)
-        for _, seen in answer.observations
+        isinstance(observation, SignedBy)
+        or (isinstance(observation, ReportedByRegistry) and observation.shape is ListShape.SUMS)
+        for _, observation in answer.observations
     )
 
 
 class Pins(Struct, frozen=True, kw_only=True):
-    """The keys that are pinned for a provider, and what stands in a list with a good signature of one of them."""
+    """A provider's pinned keys and the hashes they signed."""
 
     rules: str
-    """How sentences call the rules that name them; empty where no key is pinned."""
+    """Locations of the pinning rules, for messages. Empty if no key is pinned."""
     fingerprints: frozenset[str]
     signed: frozenset[Hash]
     platforms: frozenset[Platform]
-    """Those of the packages that are signed so."""
+    """Platforms whose packages a pinned key signed."""
     signed_otherwise: frozenset[Hash] = frozenset()
-    """Archives with a signature of another scheme that counts by the same policy, as a mirror gives them out."""
+    """Mirror archives with a non-GPG signature that the same policy accepts."""
 
     @classmethod
     def of(cls, audit: Audit, keys: tuple[TrustedKey, ...]) -> Self:
-        """What `keys` stand behind in an audit."""
         fingerprints = frozenset(key.fingerprint for key in keys)
         signed = [
-            (hash_, seen.platform)
-            for answer in audit.source_answers
-            for hash_, seen in answer.observations
-            if isinstance(seen, SignedBy) and seen.vouches and seen.fingerprint in fingerprints
+            (hash_, observation.platform)
+            for result in audit.source_answers
+            for hash_, observation in result.observations
+            if isinstance(observation, SignedBy) and observation.vouches and observation.fingerprint in fingerprints
         ]
         return cls(
             rules=_named(keys),
@@ -73,24 +73,24 @@ class Pins(Struct, frozen=True, kw_only=True):
             platforms=frozenset(platform for _, platform in signed if platform is not None),
             signed_otherwise=frozenset(
                 hash_
-                for answer in audit.source_answers
-                if not answer.source.is_origin
-                for hash_, seen in answer.observations
-                if isinstance(seen, OtherSignature) and seen.vouches
+                for result in audit.source_answers
+                if not result.source.is_origin
+                for hash_, observation in result.observations
+                if isinstance(observation, OtherSignature) and observation.vouches
             ),
         )
 
     def refusal(self, hash_: Hash, seen: Observation, *, by_origin: bool) -> str:
-        """Why the observation does not count under the pinned keys; empty when it does.
+        """Return why the pins reject an observation, or an empty string if they accept it.
 
-        What a mirror gives out under another signature that counts is not refused for want of GPG's. The origin's is:
-        a signature beside never stands in for one that is gone.
+        An accepted non-GPG signature is enough for a mirror's package. At the origin it never replaces a missing GPG
+        signature.
         """
         match seen:
             case SignedBy() if seen.fingerprint not in self.fingerprints:
                 return f"{self.rules} does not name this key for the provider"
             case ReportedByRegistry() if hash_.scheme == H1 and seen.platform in self.platforms:
-                # An unsigned report is held against the package of its platform, which is a signed one.
+                # An unsigned h1 is checked against its platform's package, which is signed.
                 return ""
             case ReportedByRegistry() if hash_ not in self.signed:
                 return f"no signature of a key that {self.rules} names covers it"
@@ -105,16 +105,16 @@ class Pins(Struct, frozen=True, kw_only=True):
 
 
 def pinned(answer: SourceAnswer, pins: Pins) -> SourceAnswer:
-    """The answer with everything refused that no pinned key stands behind."""
+    """Mark all evidence that no pinned key covers as refused."""
 
-    def judge(hash_: Hash, seen: Observation) -> Observation:
-        why = "" if seen.refused else pins.refusal(hash_, seen, by_origin=answer.source.is_origin)
-        return replace(seen, refused=why) if why else seen
+    def evaluate(hash_: Hash, observation: Observation) -> Observation:
+        reason = "" if observation.refused else pins.refusal(hash_, observation, by_origin=answer.source.is_origin)
+        return replace(observation, refused=reason) if reason else observation
 
     signers = signers_by_document(answer)
     return replace(
         answer,
-        observations=tuple((hash_, judge(hash_, seen)) for hash_, seen in answer.observations),
+        observations=tuple((hash_, evaluate(hash_, observation)) for hash_, observation in answer.observations),
         lists=tuple(_list_under(hash_list, pins, signers) for hash_list in answer.lists),
     )
 

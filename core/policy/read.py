@@ -1,7 +1,7 @@
-"""Reads a policy file: from its bytes to rules, or to everything that is wrong with it.
+"""Parse a policy file.
 
-The file decides what is trusted, so nothing in it is passed over. A misspelt setting is an error, and so are a key
-that is named by its ID and a pattern that fits nothing.
+The policy decides what is trusted, so parsing is strict. Unknown settings, key IDs in place of fingerprints, and
+patterns that can never match are errors.
 """
 
 from __future__ import annotations
@@ -72,13 +72,13 @@ def read_policy(
     folder_of: FolderOf = folder_as_written,
     read_gpg_key: GpgKeyReader | None = None,
 ) -> Policy:
-    """Read a policy from its bytes; `path` names it in its rules and in messages.
+    """Parse a policy. `path` is used in rule locations and error messages.
 
-    Relative folders of mirrors start at `folder`, the policy file's own; `folder_of` follows the links on their way, as
-    for sources. `known` are fingerprints of keys that were seen; the hint for a key ID names the one to write.
-    `named_file` gives the bytes of the files that rules name, from where the policy itself lies; without it they stay
-    empty, and no signature is good by them. Raises PolicyError with all that is wrong. Success says nothing about the
-    keys and mirrors: that they exist, or that anyone but the file's author trusts them.
+    Relative mirror directories are resolved against `folder`, and `folder_of` resolves their symlinks. `known`
+    fingerprints are used to suggest a replacement for a key ID. `named_file` reads the files that rules reference;
+    without it they are empty and verify no signature.
+
+    Raises PolicyError with all diagnostics. Parsing does not prove that the keys and mirrors exist or are trustworthy.
     """
     diagnostics = BlockDiagnostics()
     reader = _Reader(
@@ -139,22 +139,22 @@ class _Reader:
         self.approvals = ApprovalRules(files=files, diagnostics=diagnostics)
 
     def take(self, block: BlockReader) -> None:
-        """Add the rule of a block, unless something is wrong with it."""
-        before = len(self._diagnostics.diagnostics)
+        """Add the block's rule if it is valid."""
+        error_count = len(self._diagnostics.diagnostics)
         if block.name == APPROVALS:
             self.approvals.take(block)
             return
         providers = self._each(block.texts("providers", required=True), ProviderPattern.parse)
         if block.name == SIGNING_IDENTITY:
-            self.others.take_identity(block, providers, before)
+            self.others.take_identity(block, providers, error_count)
         elif block.name == SIGNING_KEY and (scheme := block.text("scheme")) is not None and scheme.value != "gpg":
-            self.others.take_key(block, scheme, providers, before)
+            self.others.take_key(block, scheme, providers, error_count)
         elif block.name == SIGNING_KEY:
-            self._take_key(block, providers, before)
+            self._take_key(block, providers, error_count)
         elif block.name == MIRROR:
-            self._take_mirror(block, providers, before)
+            self._take_mirror(block, providers, error_count)
         else:
-            self._take_requirement(block, providers, before)
+            self._take_requirement(block, providers, error_count)
 
     def _take_key(self, block: BlockReader, providers: tuple[ProviderPattern, ...], before: int) -> None:
         label = PlacedText(block.label, block.line)
@@ -221,9 +221,9 @@ class _Reader:
             hosts=self._allowed(block.texts("hosts"), _host),
             namespaces=self._allowed(block.texts("namespaces"), _namespace),
         )
-        asks = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
+        requires = requirement.signed or requirement.platforms or requirement.schemes or requirement.signatures
         limits = requirement.hosts is not None or requirement.namespaces is not None
-        if self._clean(before) and not (asks or limits or requirement.unexpired_keys):
+        if self._clean(before) and not (requires or limits or requirement.unexpired_keys):
             self._diagnostics.add(
                 block.line,
                 "this block requires nothing of its providers",
@@ -235,7 +235,7 @@ class _Reader:
         return None if texts is None else frozenset(self._each(texts, read))
 
     def _each(self, texts: tuple[PlacedText, ...] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
-        """What the texts stand for; those that stand for nothing are complained of."""
+        """Parse each value, recording a diagnostic for invalid ones."""
         values: list[_T] = []
         for text in texts or ():
             try:
@@ -245,7 +245,6 @@ class _Reader:
         return tuple(values)
 
     def _clean(self, before: int) -> bool:
-        """Whether nothing was complained of since."""
         return len(self._diagnostics.diagnostics) == before
 
 
@@ -268,7 +267,7 @@ def _namespace(text: str) -> str:
         name = normalised_name(text, allow_underscores=True)[1]
     except DomainNameError as error:
         raise InputError(f"{shown_name(text)} is not a namespace: {error}", hint=_NAMESPACES) from error
-    if any(wrong in each for wrong in (".", "--") for each in (text, name)):
+    if any(forbidden in variant for forbidden in (".", "--") for variant in (text, name)):
         raise InputError(
             f"{shown_name(text)} is not a namespace, which has neither dots nor double dashes", hint=_NAMESPACES
         )

@@ -1,4 +1,4 @@
-"""Rules of one file that say the same twice, or a thing and its opposite. Hardly anybody means that."""
+"""Detect duplicate and contradictory policy rules, which are usually mistakes."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ def complain_of_repetitions(
     others: Iterable[OtherKey | TrustedIdentity],
     diagnostics: BlockDiagnostics,
 ) -> None:
-    """Complain of blocks that repeat another one, and of mirrors that are trusted and not, for the same pattern.
+    """Report duplicate blocks, and mirrors that are both trusted and untrusted for one pattern.
 
-    Two blocks may name the same key or mirror, as long as they speak of different providers.
+    Blocks may share a key or mirror if their providers differ.
     """
     mirrors = tuple(mirrors)
     seen: dict[Hashable, int] = {}
@@ -38,12 +38,12 @@ def _of_keys(keys: Iterable[TrustedKey]) -> Iterator[tuple[Hashable, int]]:
 
 
 def _of_others(others: Iterable[OtherKey | TrustedIdentity]) -> Iterator[tuple[Hashable, int]]:
-    for each in others:
-        if isinstance(each, OtherKey):
-            yield ("key", each.scheme, each.fingerprint, frozenset(each.providers)), each.rule.line
+    for signer in others:
+        if isinstance(signer, OtherKey):
+            yield ("key", signer.scheme, signer.fingerprint, frozenset(signer.providers)), signer.rule.line
         else:
-            bound = (each.issuer, each.subject, each.source_repository, each.source_ref)
-            yield ("identity", *bound, frozenset(each.providers)), each.rule.line
+            claims = (signer.issuer, signer.subject, signer.source_repository, signer.source_ref)
+            yield ("identity", *claims, frozenset(signer.providers)), signer.rule.line
 
 
 def _of_mirrors(mirrors: Iterable[TrustedMirror]) -> Iterator[tuple[Hashable, int]]:
@@ -53,7 +53,7 @@ def _of_mirrors(mirrors: Iterable[TrustedMirror]) -> Iterator[tuple[Hashable, in
 
 def _of_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tuple[Hashable, int]]:
     for requirement in requirements:
-        asked = (
+        settings = (
             requirement.signed,
             requirement.platforms,
             requirement.schemes,
@@ -61,14 +61,17 @@ def _of_requirements(requirements: Iterable[PolicyRequirement]) -> Iterator[tupl
             requirement.hosts,
             requirement.namespaces,
         )
-        yield ("require", frozenset(requirement.providers), requirement.unexpired_keys, *asked), requirement.rule.line
+        yield (
+            ("require", frozenset(requirement.providers), requirement.unexpired_keys, *settings),
+            requirement.rule.line,
+        )
 
 
 def _complain_of_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: BlockDiagnostics) -> None:
-    said: dict[tuple[str, ProviderPattern], TrustedMirror] = {}
+    first_rules: dict[tuple[str, ProviderPattern], TrustedMirror] = {}
     for mirror in mirrors:
         for pattern in mirror.providers:
-            first = said.setdefault((mirror.location, pattern), mirror)
+            first = first_rules.setdefault((mirror.location, pattern), mirror)
             if first.trusted is not mirror.trusted:
                 diagnostics.add(
                     mirror.rule.line,

@@ -1,7 +1,7 @@
-"""What other signatures than GPG's mean as problems. They are loud only where a rule names a signer.
+"""Problems reported for non-GPG signatures.
 
-Anybody who may push can lay something beside a document. So what is worth nothing weighs nothing once somebody whom the
-policy names has signed the same document; and without a rule for the provider it is told as a note.
+Anyone with push access can attach a signature. An invalid one is therefore only a note if a trusted signer also signed
+the document, or if the policy lists no signer for the provider.
 """
 
 from __future__ import annotations
@@ -40,18 +40,18 @@ _ASK: Final = "ask whoever signs these packages, by another way than the registr
 
 
 def signature_problems(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
-    """The problems of an audit as the policy has it; `ruled` says whether a rule names signers for the provider."""
-    for answer in audit.source_answers:
-        signed = {signature.document.digest for signature in answer.other_signatures if signature.counts}
-        for signature in answer.other_signatures:
-            yield from _of_signature(answer, signature, ruled=ruled and signature.document.digest not in signed)
-        for gap in answer.signature_gaps:
+    """Yield problems for an evaluated audit. `ruled` is whether the policy lists signers for the provider."""
+    for result in audit.source_answers:
+        signed = {signature.document.digest for signature in result.other_signatures if signature.counts}
+        for signature in result.other_signatures:
+            yield from _of_signature(result, signature, ruled=ruled and signature.document.digest not in signed)
+        for gap in result.signature_gaps:
             yield Problem(
                 code=ProblemCode.SIGNATURES_UNASKED,
                 severity=Severity.WARNING if ruled and not signed else Severity.NOTE,
-                message=f"whether {answer.source.id} has other signatures is not fully known: {gap}",
+                message=f"whether {result.source.id} has other signatures is not fully known: {gap}",
                 hint="ask again when the registry answers; nothing is unsigned because nobody could look",
-                source=answer.source.id,
+                source=result.source.id,
             )
 
 

@@ -1,7 +1,6 @@
-"""Signatures beside GPG's under the policy: whose they are, and whether a rule names that signer for the provider.
+"""Verify non-GPG signatures with the policy's keys and identities.
 
-Only the policy brings keys for them. What it says adds to what counts and takes nothing away: neither GPG's word nor
-any other source's changes by it.
+These signatures only add evidence. They never change GPG results or those of other sources.
 """
 
 from __future__ import annotations
@@ -21,63 +20,62 @@ from lockwarden.core.values.signature_schemes import EvidenceState
 
 
 class OtherRules(Struct, frozen=True, kw_only=True):
-    """What one policy says of other signers, for one provider version."""
+    """One policy's non-GPG signer rules for a provider version."""
 
     keys: tuple[OtherKey, ...]
-    """Those that count for the provider."""
+    """Keys trusted for this provider."""
     identities: tuple[TrustedIdentity, ...]
     known_keys: tuple[OtherKey, ...]
-    """All of the policy, whatever providers they are for: a key that is known is told from one that is not."""
+    """All keys in the policy, to distinguish a key trusted for other providers from an unknown one."""
     version: str
     now: datetime
 
     @property
     def names_somebody(self) -> bool:
-        """Whether a rule names a signer for the provider, so that it matters what is signed."""
         return bool(self.keys or self.identities)
 
     @classmethod
     def of(cls, policy: Policy, audit: Audit, now: datetime) -> OtherRules:
-        """The rules for the provider of an audit."""
         return cls(
             keys=policy.other_keys_for(audit.address),
             identities=policy.identities_for(audit.address),
-            known_keys=tuple(key for each in policy.each for key in each.other_keys),
+            known_keys=tuple(key for layer in policy.each for key in layer.other_keys),
             version=str(audit.version),
             now=now,
         )
 
 
 def under_rules(answer: SourceAnswer, rules: OtherRules) -> SourceAnswer:
-    """The answer with its other signatures judged by the policy's keys and identities."""
-    if not answer.other_signatures and not any(isinstance(seen, OtherSignature) for _, seen in answer.observations):
+    if not answer.other_signatures and not any(
+        isinstance(observation, OtherSignature) for _, observation in answer.observations
+    ):
         return answer
-    known: dict[int, SeenSignature] = {}
+    cache: dict[int, SeenSignature] = {}
 
-    def judge(seen: SeenSignature) -> SeenSignature:
-        # One signature stands with every hash that it covers, as one and the same value.
-        if id(seen) not in known:
-            known[id(seen)] = judged(seen, rules)
-        return known[id(seen)]
+    def evaluate(signature: SeenSignature) -> SeenSignature:
+        # All hashes that a signature covers share one object, so verify it once.
+        if id(signature) not in cache:
+            cache[id(signature)] = judged(signature, rules)
+        return cache[id(signature)]
 
-    def about(observation: Observation) -> Observation:
+    def update(observation: Observation) -> Observation:
         if isinstance(observation, OtherSignature):
-            return replace(observation, signature=judge(observation.signature))
+            return replace(observation, signature=evaluate(observation.signature))
         return observation
 
     return replace(
         answer,
-        observations=tuple((hash_, about(seen)) for hash_, seen in answer.observations),
-        other_signatures=tuple(map(judge, answer.other_signatures)),
+        observations=tuple((hash_, update(observation)) for hash_, observation in answer.observations),
+        other_signatures=tuple(map(evaluate, answer.other_signatures)),
     )
 
 
 def judged(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
-    """One signature with its signer, and with the rule of the policy that lets it count.
+    """Verify a signature and attach the rule that trusts its signer.
 
-    Where it is good and no rule names the signer for the provider, the signer is told and the signature counts nothing.
+    A good signature without a rule identifies the signer but is not accepted.
     """
-    seen, material = replace(seen, rule=""), seen.material  # which rule it is, nobody but the policy says
+    seen, material = replace(seen, rule=""), seen.material  # only the policy may set the rule
     if seen.state is EvidenceState.NO_KNOWN_KEY and material is not None:
         if material.kind is MaterialKind.IDENTITY_BUNDLE:
             from lockwarden.core.policy.signing_identities import by_identities
@@ -92,13 +90,13 @@ def judged(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
 
 
 def _named(seen: SeenSignature, rules: OtherRules) -> SeenSignature:
-    """A good signature of a key: whether a rule names the key, and whether its time is over."""
-    named = [key for key in rules.keys if (key.scheme, key.fingerprint) == (seen.scheme, seen.signer.fingerprint)]
-    in_time = [key for key in named if _holds(key, seen, rules.now)]
-    if in_time:
-        return replace(seen, rule=str(in_time[0].rule))
-    if named:
-        return replace(seen, state=EvidenceState.KEY_EXPIRED, detail=_ended(named, seen))
+    """Attach the rule for a good signature's key, or mark the key as expired."""
+    keys = [key for key in rules.keys if (key.scheme, key.fingerprint) == (seen.scheme, seen.signer.fingerprint)]
+    valid_keys = [key for key in keys if _holds(key, seen, rules.now)]
+    if valid_keys:
+        return replace(seen, rule=str(valid_keys[0].rule))
+    if keys:
+        return replace(seen, state=EvidenceState.KEY_EXPIRED, detail=_ended(keys, seen))
     return seen
 
 
@@ -108,5 +106,5 @@ def _holds(key: OtherKey, seen: SeenSignature, now: datetime) -> bool:
 
 def _ended(named: Sequence[OtherKey], seen: SeenSignature) -> str:
     last = max(key.not_after for key in named if key.not_after is not None)
-    proven = f"signed {seen.signed_at:%Y-%m-%d}" if seen.signed_at else "no time is proven for the signature"
-    return f"{named[0].rule} lets it sign until {last:%Y-%m-%d}, and {proven}"
+    timing = f"signed {seen.signed_at:%Y-%m-%d}" if seen.signed_at else "no time is proven for the signature"
+    return f"{named[0].rule} lets it sign until {last:%Y-%m-%d}, and {timing}"

@@ -1,4 +1,4 @@
-"""Identities that a policy names: whole texts are compared, by each rule with its own trusted root."""
+"""Match keyless signatures against the policy's signing identities."""
 
 from __future__ import annotations
 
@@ -15,28 +15,28 @@ from lockwarden.core.values.signature_schemes import EvidenceState, Signer
 def by_identities(
     seen: SeenSignature, material: SignatureMaterial, rules: Iterable[TrustedIdentity], version: str
 ) -> SeenSignature:
-    """A bundle's signature judged by the rules for its provider; a malformed one stays as it is.
+    """Verify a Sigstore bundle against each rule's trusted root and identity.
 
-    Each rule brings the trusted root by which it is verified. So without a rule nothing is verified.
+    Without a rule there is no trusted root, so nothing is verified. A malformed signature is returned unchanged.
     """
     if seen.state is not EvidenceState.NO_KNOWN_KEY:
         return seen
-    found: SeenSignature | None = None
+    best: SeenSignature | None = None
     for rule in rules:
-        judged = by_identity(seen, material, rule.trusted_root)
-        if judged.state is EvidenceState.GOOD:
-            differs = ", ".join(_differences(judged.signer, rule, version))
-            if not differs:
-                return replace(judged, rule=str(rule.rule))
-            detail = f"{rule.rule} names another {differs}"
-            judged = replace(judged, state=EvidenceState.IDENTITY_MISMATCH, detail=detail)
-        if found is None or judged.state is EvidenceState.IDENTITY_MISMATCH:
-            found = judged
-    return found or replace(seen, detail="the policy names no identity for this provider, so it was not verified")
+        verified = by_identity(seen, material, rule.trusted_root)
+        if verified.state is EvidenceState.GOOD:
+            fields = ", ".join(_differences(verified.signer, rule, version))
+            if not fields:
+                return replace(verified, rule=str(rule.rule))
+            detail = f"{rule.rule} names another {fields}"
+            verified = replace(verified, state=EvidenceState.IDENTITY_MISMATCH, detail=detail)
+        if best is None or verified.state is EvidenceState.IDENTITY_MISMATCH:
+            best = verified
+    return best or replace(seen, detail="the policy names no identity for this provider, so it was not verified")
 
 
 def _differences(signer: Signer, rule: TrustedIdentity, version: str) -> Iterator[str]:
-    """What of an identity is not what the rule says, case and all."""
+    """Yield the fields that differ from the rule. The comparison is exact and case-sensitive."""
     if signer.issuer != rule.issuer:
         yield "issuer"
     if signer.subject != rule.subject_for(version):

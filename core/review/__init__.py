@@ -1,1 +1,1 @@
-"""Verdicts with reasons, decisions with undo, and the next lock file."""
+"""Hash verdicts, the user's decisions, and the resulting lock file."""

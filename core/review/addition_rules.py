@@ -74,7 +74,7 @@ def _find_violations(
 
 
 def _find_matching_packages(entry: LockedProvider, answers: Iterable[SourceAnswer]) -> list[PackageFacts]:
-    return [package for answer in answers for package in answer.packages if package.hashes & entry.hash_set]
+    return [package for result in answers for package in result.packages if package.hashes & entry.hash_set]
 
 
 def _find_unmatched_hashes(entry: LockedProvider, evidence: Evidence) -> dict[Hash, str]:
@@ -85,24 +85,27 @@ def _find_unmatched_hashes(entry: LockedProvider, evidence: Evidence) -> dict[Ha
     """
     if evidence.decided or not any(hash_.usable for hash_ in entry.hash_set):
         return {}
-    answers = evidence.audit.source_answers
-    locked_platforms = {package.platform for package in _find_matching_packages(entry, answers)}
+    results = evidence.audit.source_answers
+    locked_platforms = {package.platform for package in _find_matching_packages(entry, results)}
     leftover = {hash_.scheme for hash_ in entry.hash_set if hash_.usable and not evidence.confirms(hash_)}
     unmatched: dict[Hash, str] = {}
     accepted = set(entry.hash_set)
-    for answer in answers:
-        trusted = any(isinstance(seen, ReportedByTrustedMirror) and seen.vouches for _, seen in answer.observations)
-        matching = _find_matching_packages(entry, [answer])
+    for result in results:
+        trusted = any(
+            isinstance(observation, ReportedByTrustedMirror) and observation.vouches
+            for _, observation in result.observations
+        )
+        matching = _find_matching_packages(entry, [result])
         # Leftover zh hashes say nothing about a mirror that repacks or unpacks the archives.
         keeps_archives = any(package.zh in entry.hash_set for package in matching)
         suspect = not matching or H1 in leftover or (keeps_archives and bool(leftover))
         if suspect and not trusted:
-            unmatched.update((hash_, answer.source.id) for hash_, _ in answer.observations)
-        for package in answer.packages:
+            unmatched.update((hash_, result.source.id) for hash_, _ in result.observations)
+        for package in result.packages:
             if trusted or package in matching or not (suspect or package.platform in locked_platforms):
                 accepted |= package.hashes
             else:
-                unmatched.update(dict.fromkeys(package.hashes, answer.source.id))
+                unmatched.update(dict.fromkeys(package.hashes, result.source.id))
     return {hash_: source for hash_, source in unmatched.items() if hash_ not in accepted}
 
 
@@ -133,6 +136,6 @@ def report_withheld(
 
 def _lists_locked_hashes_elsewhere(entry: LockedProvider, evidence: Evidence) -> bool:
     """Return whether the unconfirmed locked hashes are all listed for platforms that this run did not check."""
-    checked = {package.platform for answer in evidence.audit.source_answers for package in answer.packages}
+    checked = {package.platform for result in evidence.audit.source_answers for package in result.packages}
     listed = [evidence.platforms_of(hash_) for hash_ in entry.hash_set if not evidence.confirms(hash_)]
     return bool(listed) and all(platforms and checked.isdisjoint(platforms) for platforms in listed)

@@ -1,4 +1,4 @@
-"""Judges the entries of many lock files: of those that lock the same, one is judged and the others follow it."""
+"""Evaluate many lock files, reusing the review of identical entries."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ from lockwarden.core.values.platforms import Platform
 
 
 class Judging:
-    """Reviews entries by the same audits and settings, and remembers what it has judged."""
+    """Caches provider reviews for lock files that share the same client settings."""
 
     def __init__(self, settings: ClientSettings) -> None:
-        """`settings` are those of the client that uses all the lock files."""
         self._settings = settings
         self._judged: dict[Hashable, ProviderReview] = {}
         self._audits: list[Audit] = []
@@ -28,18 +27,17 @@ class Judging:
     def review(
         self, entry: LockedProvider, audit: Audit, *, platforms: frozenset[Platform], standards: Standards
     ) -> ProviderReview:
-        """What `review_provider` makes of the entry.
+        """Return the result of `review_provider`, cached where possible.
 
-        Entries that list the same hashes of the same version in the same order differ only in their lines and
-        constraints. No verdict depends on those. With a base, an entry that has changed has its own past and is judged
-        by itself.
+        Verdicts do not depend on line numbers or constraints, so the cache key omits them. An entry that changed since
+        the base has its own history and is never cached.
         """
         if standards.has_base and not standards.kept(entry):
             return self._made(entry, audit, platforms, standards)
         hashes = tuple(hash_.hash for hash_ in entry.hashes)
         sides = tuple((side.name, side.commit, side.ref) for side in standards.sides)
-        elsewhere = (standards.in_run.get(entry.address), standards.seen.get(entry.address))
-        held_against = (standards.policy, standards.approvals, standards.today, sides, elsewhere)
+        other_versions = (standards.in_run.get(entry.address), standards.seen.get(entry.address))
+        context_key = (standards.policy, standards.approvals, standards.today, sides, other_versions)
         key = (
             entry.address,
             entry.version,
@@ -49,10 +47,10 @@ class Judging:
             hashes,
             id(audit),
             platforms,
-            held_against,
+            context_key,
         )
         if key not in self._judged:
-            self._audits.append(audit)  # so that no other one can get its identity
+            self._audits.append(audit)  # keep it alive so that its id() is not reused
             self._judged[key] = self._made(entry, audit, platforms, standards)
         return _of_entry(self._judged[key], entry)
 

@@ -1,7 +1,6 @@
-"""What is never approved together with other hashes: a finding, and anything of a provider whose signing key changed.
+"""Exclude findings and providers with a changed signing key from bulk approval.
 
-One key may accept a whole provider, a file, or a marked range. Nobody has looked at each of those hashes, so it takes
-nothing that a person has to look at.
+One keypress can approve a provider, file or range, so it must not include hashes that need individual review.
 """
 
 from __future__ import annotations
@@ -12,18 +11,14 @@ from lockwarden.core.review.verdicts.rules import Verdict
 
 
 def suggestion(verdict: Verdict, *, usable: bool, alarmed: bool) -> Decision | None:
-    """What a bulk approval would do with a hash; None where it does nothing.
-
-    Only `new` hashes are ever taken. A hash that is not `usable` can match no package. `alarmed` is whether a key signs
-    for the provider that the policy does not name.
-    """
+    """Return the decision that a bulk approval would make, or None. Only usable `new` hashes are added."""
     return Decision.ADD if verdict is Verdict.NEW and usable and not alarmed else None
 
 
 def refusal_in_range(row: HashRow, chosen: Decision, *, alarmed: bool) -> str:
-    """Why a hash of a marked range does not take the decision of the others; empty where it does.
+    """Return why a hash is excluded from a decision on a range, or an empty string.
 
-    Whatever drops a hash, or leaves it undecided, is never refused: it makes nothing easier for an attacker.
+    Removing a hash or clearing its decision is always allowed, because it cannot help an attacker.
     """
     if row.objects and chosen is Decision.KEEP:
         return "a finding is kept one by one only"

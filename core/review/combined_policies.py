@@ -1,4 +1,4 @@
-"""One provider judged by several policies that all count: of what each makes of it alone, the strictest stands."""
+"""Merge a provider's reviews under several policies. The strictest result wins."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ _STRICTEST_FIRST: Final = (
 
 
 def strictest(judged: tuple[ProviderReview, ...]) -> ProviderReview:
-    """The reviews of one entry by the same audit as one, which objects and is incomplete where any of them is."""
+    """Merge reviews of the same entry and audit. The result fails or is incomplete if any input is."""
     return reduce(_stricter, judged)
 
 
 def _stricter(one: ProviderReview, other: ProviderReview) -> ProviderReview:
-    found = {row.hash: row for row in other.rows}
-    rows = tuple(min(row, found[row.hash], key=_leniency) for row in one.rows)
+    second_rows = {row.hash: row for row in other.rows}
+    rows = tuple(min(row, second_rows[row.hash], key=_leniency) for row in one.rows)
     if rows != one.rows:
         rows = in_order(rows)
     changes = dict.fromkeys((*one.changes, *other.changes))
@@ -47,7 +47,7 @@ def _stricter(one: ProviderReview, other: ProviderReview) -> ProviderReview:
 
 
 def _leniency(row: HashRow) -> tuple[int, ...]:
-    """A finding that a record accepts is nothing that stays open, so that what is unchecked comes before it."""
+    """Sort key, strictest first. An unchecked hash is stricter than an approved finding."""
     return (
         not row.objects,
         row.verdict is not Verdict.UNCHECKED,

@@ -1,7 +1,7 @@
-"""What a lock file is held against beside its sources: the policy, recorded approvals, and earlier states of it.
+"""The context in which a lock file is reviewed.
 
-With a base, the policy and the approvals that count are the base's. What the change makes of them is proposed. It is
-shown, and for people the lock file is judged by it as well. It never decides.
+With a base, the base's policy and approvals apply. Edits to them in the change under review are "proposed": their
+effect is displayed but never determines the result.
 """
 
 from __future__ import annotations
@@ -34,74 +34,72 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
 Elsewhere = Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]
-"""What is known of the hashes of providers."""
 NOWHERE: Final[Elsewhere] = MappingProxyType({})
 _LONG_AGO = NO_TIME.date()
 
 
 class StandardFile(Struct, frozen=True, kw_only=True):
-    """A policy or a file of approvals as it was read: what is told of by what a lock file was judged."""
+    """Identifies a policy or approvals file in reports."""
 
     path: str
-    """As people know the file."""
+    """Display path."""
     digest: str
     """SHA-256 of its bytes, in hexadecimal digits."""
     commit: str = ""
-    """The full commit ID that it was read at; empty for a file on disk."""
+    """The commit that the file was read from. Empty for a file on disk."""
     revision: str = ""
-    """What the operator calls that commit; empty for a file on disk."""
+    """The user's name for that commit. Empty for a file on disk."""
     outside: bool = False
-    """The operator named it, and no change of the repository reaches it."""
+    """Whether the user supplied the file from outside the repository, where a change cannot modify it."""
     proposed: bool = False
-    """It counts for nothing: the change brings it."""
+    """Whether the file comes from the change under review and so does not apply."""
     signature: DocumentVerdict | None = None
-    """Of approvals: what came of the signature beside them; None without one."""
+    """For an approvals file, the result of verifying its signature, if it has one."""
 
 
 class Standards(Struct, frozen=True, kw_only=True, dict=True):
-    """The same for every provider of a lock file. By default there is nothing to hold it against."""
+    """The policy, approvals and base revisions used to evaluate one lock file. Empty by default."""
 
     policy: Policy = NO_POLICY
-    """What counts; with a base, the base's."""
+    """The policy in force. With a base, it is read from the base."""
     approvals: Approvals = NO_APPROVALS
     today: date = _LONG_AGO
-    """The day on which records hold or have expired, in UTC."""
+    """UTC date for checking approval expiry."""
     now: datetime = NO_TIME
-    """The time at which keys hold or have expired."""
+    """Time for checking key expiry."""
     sides: tuple[BaseSide, ...] = ()
-    """The earlier state that the lock file is reviewed against; two in a merge; none without a base."""
+    """Base revisions: usually one, two during a merge, none without a base."""
     in_run: Elsewhere = msgspec.field(default_factory=lambda: NOWHERE)
-    """How the lock files of this run lock providers that they lock for different versions."""
+    """Providers that this run's lock files lock at different versions."""
     before: Elsewhere = msgspec.field(default_factory=lambda: NOWHERE)
-    """How the base's history locked the providers to which hashes came."""
+    """Entries from the base's history, for providers that gained hashes."""
     seen: Elsewhere = msgspec.field(default_factory=lambda: NOWHERE)
-    """What earlier runs saw of the origin registries' releases that have a locked hash."""
+    """Origin releases from earlier runs that contain a locked hash."""
     problems: tuple[Problem, ...] = ()
-    """What is known of policy, approvals and base before anything is audited."""
+    """Problems found while loading the policy, approvals and base."""
     policy_files: tuple[StandardFile, ...] = ()
-    """Those that count, and then those that the change proposes."""
+    """The files in force, followed by the proposed ones."""
     approval_files: tuple[StandardFile, ...] = ()
     policy_on_disk: Policy | None = None
-    """The one that people edit, where it is not the one that counts."""
+    """The working tree's policy, if it is not the one in force."""
     approvals_on_disk: Approvals | None = None
-    """The same of the approvals."""
+    """The working tree's approvals, if they are not the ones in force."""
     proposed: Standards | None = None
-    """What would count if the base had what the change brings; None where it brings nothing of the kind."""
+    """The context after the change is merged, or None if it edits neither policy nor approvals."""
 
     @cached_property
     def has_base(self) -> bool:
-        """Whether the lock file is reviewed against an earlier state."""
         return bool(self.sides)
 
     @cached_property
     def compares(self) -> bool:
-        """Whether some earlier state can be compared with: it could be read, or the lock file was not there."""
+        """Whether the lock file is readable or absent on at least one side."""
         return bool(comparable(self.sides))
 
     def kept(self, entry: LockedProvider) -> bool:
-        """Whether every side has the entry just as it is, and nothing else of its past or of the change speaks of it.
+        """Return whether the entry is identical on every side, with no relevant history or proposed context.
 
-        Then the sides say no more than their names.
+        The review then depends only on the sides' names.
         """
         return (
             self.proposed is None
@@ -110,34 +108,34 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
         )
 
     def applied_policy(self, audit: Audit) -> AppliedPolicy:
-        """What the policy means for an audit; of several, the first."""
+        """Apply the policy to an audit. If there are several policies, only the first is used."""
         policy = self.policy.each[0]
         return apply_policy(policy, limited(audit, policy, self.now), self.now)
 
     @cached_property
     def each(self) -> tuple[Standards, ...]:
-        """The same with one policy of those that count in each."""
+        """One context for each applicable policy."""
         return tuple(replace(self, policy=policy) for policy in self.policy.each) if self.policy.also else (self,)
 
     @property
     def own_policy(self) -> Policy:
-        """The policy that people edit: the one on disk."""
+        """The policy in the working tree."""
         return self.policy if self.policy_on_disk is None else self.policy_on_disk
 
     @property
     def own_approvals(self) -> Approvals:
-        """The approvals that people add to: those on disk."""
+        """The approvals in the working tree."""
         return self.approvals if self.approvals_on_disk is None else self.approvals_on_disk
 
     def changes(self, entry: LockedProvider, evidence: Evidence | None) -> tuple[Change, ...]:
-        """What the change of an entry does, the heaviest first; what several sides tell alike stands once.
+        """Return the entry's distinct changes against all sides, most significant first.
 
-        Nothing for one that stands in no file: what became of those that it is made of is told with them.
+        An entry that OpenTofu derives has none. They are reported on the original entry.
         """
         if entry.moved_from is not None:
             return ()
         pinned = frozenset(key.fingerprint for key in self.policy.keys_for(entry.address))
-        found = [
+        classified = [
             change
             for side_change in changes_of(entry.address, entry, comparable(self.sides))
             for change in kinds_of(
@@ -151,64 +149,72 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
                 ),
             )
         ]
-        return tuple(dict.fromkeys(sorted(found, key=lambda change: change.order)))
+        return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.order)))
 
     def of_another_version(self, entry: LockedProvider) -> dict[Hash, LockedElsewhere]:
-        """The hashes of an entry that are known to be another version's, with how that is known."""
-        held = ((side.before(entry.address), side.name) for side in self.sides)
+        """Return the entry's hashes that are known to belong to another version."""
+        base_entries = ((side.before(entry.address), side.name) for side in self.sides)
         at_base = (
-            LockedElsewhere.at_base(provider, name, entry.address) for provider, name in held if provider is not None
+            LockedElsewhere.at_base(provider, name, entry.address)
+            for provider, name in base_entries
+            if provider is not None
         )
-        known = (each.get(entry.address, ()) for each in (self.before, self.seen, self.in_run))
-        return of_another_version(entry, (*at_base, *chain.from_iterable(known)))
+        records = (index.get(entry.address, ()) for index in (self.before, self.seen, self.in_run))
+        return of_another_version(entry, (*at_base, *chain.from_iterable(records)))
 
     def _gone_of_others(self, change: EntryChange, entry: LockedProvider) -> dict[Hash, LockedElsewhere]:
-        """Of the hashes that went while the version stayed, those that the base's history had for another one."""
+        """Return hashes removed without a version change that the base's history locked for another version."""
         if not change.same_version:
             return {}
-        others = [way for way in self.before.get(entry.address, ()) if way.version != entry.version]
-        return {hash_: way for way in others for hash_ in change.removed & way.hashes}
+        others = [record for record in self.before.get(entry.address, ()) if record.version != entry.version]
+        return {hash_: record for record in others for hash_ in change.removed & record.hashes}
 
     def _locked_before(self, entry: LockedProvider) -> frozenset[Hash]:
-        """What the base's history locked for the version of an entry."""
-        same = (each.hashes for each in self.before.get(entry.address, ()) if each.version == entry.version)
-        return frozenset[Hash]().union(*same)
+        """Return the hashes that the base's history locked for the entry's version."""
+        hash_sets = (record.hashes for record in self.before.get(entry.address, ()) if record.version == entry.version)
+        return frozenset[Hash]().union(*hash_sets)
 
     def added(self, entry: LockedProvider) -> frozenset[Hash]:
-        """Hashes of the entry that no side has for it."""
+        """Return the entry's hashes that no side has."""
         return entry.hash_set - self._before(entry.address) if self.compares else frozenset()
 
     def removed(self, entry: LockedProvider) -> frozenset[Hash]:
-        """Hashes that every side has for the same version, and the entry has not."""
-        held = [side.entry(entry.address) for side in comparable(self.sides)]
-        same = [provider.hash_set for provider in held if provider is not None and provider.version == entry.version]
-        return frozenset.intersection(*same) - entry.hash_set if same and len(same) == len(held) else frozenset()
+        """Return the hashes that every side locks for the same version and the entry lacks."""
+        base_entries = [side.entry(entry.address) for side in comparable(self.sides)]
+        hash_sets = [
+            provider.hash_set for provider in base_entries if provider is not None and provider.version == entry.version
+        ]
+        return (
+            frozenset.intersection(*hash_sets) - entry.hash_set
+            if hash_sets and len(hash_sets) == len(base_entries)
+            else frozenset()
+        )
 
     def with_audits(self, audits: Iterable[Audit]) -> Standards:
-        """The standards with audits of earlier versions, each with the sides that locked it."""
-        given = tuple(audits)
-        made = {(audit.address, audit.version): audit for audit in given}
+        """Return a copy with each audit attached to the sides that lock its version."""
+        all_audits = tuple(audits)
+        by_release = {(audit.address, audit.version): audit for audit in all_audits}
         sides = (
             replace(
                 side,
                 audits=tuple(
-                    made[entry.address, entry.version]
+                    by_release[entry.address, entry.version]
                     for entry in (side.lock_file.providers if side.lock_file is not None else ())
-                    if (entry.address, entry.version) in made
+                    if (entry.address, entry.version) in by_release
                 ),
             )
             for side in self.sides
         )
-        beside = None if self.proposed is None else self.proposed.with_audits(given)
-        return replace(self, sides=tuple(sides), proposed=beside)
+        proposed = None if self.proposed is None else self.proposed.with_audits(all_audits)
+        return replace(self, sides=tuple(sides), proposed=proposed)
 
     def with_run(self, in_run: Elsewhere) -> Standards:
-        """The standards with how the lock files of this run lock providers for different versions."""
-        beside = None if self.proposed is None else self.proposed.with_run(in_run)
-        return replace(self, in_run=in_run, proposed=beside)
+        """Return a copy with `in_run` set, including in the proposed context."""
+        proposed = None if self.proposed is None else self.proposed.with_run(in_run)
+        return replace(self, in_run=in_run, proposed=proposed)
 
     def with_audits_of(self, other: Standards) -> Standards:
-        """The standards with the audits of earlier versions that others have."""
+        """Return a copy with the base audits of `other`."""
         return self.with_audits(audit for side in other.sides for audit in side.audits)
 
     def _before(self, address: ProviderAddress) -> frozenset[Hash]:
@@ -216,15 +222,15 @@ class Standards(Struct, frozen=True, kw_only=True, dict=True):
         return frozenset(hash_ for entry in entries if entry is not None for hash_ in entry.hash_set)
 
     def approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
-        """The record that accepts the hash today, which is known to be of these platforms; or None."""
+        """Return the currently valid approval of a hash that belongs to `platforms`, if any."""
         return self.approvals.of(entry.address, entry.version, hash_, today=self.today, platforms=platforms)
 
     def proposed_approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
-        """The record that only the change brings, and that would accept the hash today if the base had it."""
+        """Return the approval that would apply once the change is merged, if any."""
         return None if self.proposed is None else self.proposed.approval(entry, hash_, platforms)
 
     def expired_approval(self, entry: LockedProvider, hash_: Hash, platforms: frozenset[Platform]) -> Approval | None:
-        """The record about the hash that has expired, or claims to be made on a day to come; or None."""
+        """Return an expired or future-dated approval of the hash, if any."""
         return self.approvals.expired(entry.address, entry.version, hash_, today=self.today, platforms=platforms)
 
 
@@ -241,7 +247,6 @@ def _kept_since(side: BaseSide, entry: LockedProvider) -> bool:
 
 
 def evidence_under(applied_policy: AppliedPolicy, platforms: frozenset[Platform]) -> Evidence:
-    """The evidence of an audit as the policy has it."""
     return Evidence(
         applied_policy.audit,
         platforms,

@@ -1,4 +1,4 @@
-"""Judges one entry of a lock file by its audit and by every policy that counts for it."""
+"""Evaluate one lock file entry against its audit and every applicable policy."""
 
 from __future__ import annotations
 
@@ -42,20 +42,20 @@ def review_provider(
     platforms: frozenset[Platform],
     standards: Standards = NO_STANDARDS,
 ) -> ProviderReview:
-    """Judge one entry by its audit; with None, lay out what is locked and say that nothing is known yet.
+    """Evaluate an entry. If several policies apply, the strictest result wins.
 
-    Of several policies that count, the strictest outcome stands.
+    Without an audit, the locked hashes are listed as pending.
     """
-    judged = strictest(
+    review = strictest(
         tuple(
-            _judged(entry, audit, settings=settings, platforms=platforms, standards=context)
-            for context in standards.each
+            _judged(entry, audit, settings=settings, platforms=platforms, standards=policy_context)
+            for policy_context in standards.each
         )
     )
     if standards.proposed is None:
-        return judged
-    beside = review_provider(entry, audit, settings=settings, platforms=platforms, standards=standards.proposed)
-    return replace(judged, proposed=beside)
+        return review
+    proposed = review_provider(entry, audit, settings=settings, platforms=platforms, standards=standards.proposed)
+    return replace(review, proposed=proposed)
 
 
 def _judged(
@@ -68,7 +68,7 @@ def _judged(
 ) -> ProviderReview:
     locked = first_lines(entry)
     requirements = standards.policy.requirements_for(entry.address)
-    own = (
+    static_problems = (
         *_about_the_entry(entry),
         *place_problems(entry.address, requirements),
         *find_default_host_misses(standards.policy, entry.address),
@@ -77,40 +77,40 @@ def _judged(
     if audit is None:
         changes = standards.changes(entry, None)
         rows = waiting_rows(locked)
-        problems = (*_other_versions(entry, foreign), *(change.problem for change in changes), *own)
-        alarmed = False
+        problems = (*_other_versions(entry, foreign), *(change.problem for change in changes), *static_problems)
+        key_changed = False
     else:
         applied_policy = standards.applied_policy(audit)
         audit = applied_policy.before_policy
         evidence = evidence_under(applied_policy, platforms)
-        foreign = {hash_: where for hash_, where in foreign.items() if not evidence.confirms(hash_)}
+        foreign = {hash_: record for hash_, record in foreign.items() if not evidence.confirms(hash_)}
         changes = standards.changes(entry, evidence)
-        found = recorded(applied_policy.audit, settings=settings, platforms=platforms)
-        rows = rows_of(locked, evidence, found, standards.removed(entry))
+        recordable = recorded(applied_policy.audit, settings=settings, platforms=platforms)
+        rows = rows_of(locked, evidence, recordable, standards.removed(entry))
         foreign = settled(foreign, {row.hash for row in rows if row.verdict.is_finding})
 
         def find_approval(hash_: Hash) -> Approval | None:
             return standards.approval(entry, hash_, evidence.platforms_of(hash_))
 
         rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
-        required = entry_problems(entry, evidence, requirements, approved=find_approval)
-        told = (problem for answer in applied_policy.audit.source_answers for problem in answer.problems)
+        violations = entry_problems(entry, evidence, requirements, approved=find_approval)
+        source_problems = (problem for result in applied_policy.audit.source_answers for problem in result.problems)
         problems = (
             *applied_policy.problems,
             *_other_versions(entry, foreign),
             *(change.problem for change in changes),
-            *own,
-            *required,
+            *static_problems,
+            *violations,
             *audit.problems,
             *contradictions(evidence),
-            *told,
+            *source_problems,
         )
         problems = report_withheld(problems, rows, entry, evidence)
-        alarmed = applied_policy.alarmed
+        key_changed = applied_policy.alarmed
     rows = held_against(rows, entry, standards, foreign)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))
     return ProviderReview(
-        entry=entry, audit=audit, rows=rows, problems=problems, counts=counts, changes=changes, alarmed=alarmed
+        entry=entry, audit=audit, rows=rows, problems=problems, counts=counts, changes=changes, alarmed=key_changed
     )
 
 
@@ -121,7 +121,7 @@ def _other_versions(entry: LockedProvider, foreign: Mapping[Hash, LockedElsewher
 
 
 def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
-    """What no source has to be asked for."""
+    """Yield the problems that can be detected without querying a source."""
     host = entry.address.hostname
     if host.international:
         yield Problem(

@@ -1,4 +1,4 @@
-"""What the process says to a script: every exit code, which of several counts, and what each means."""
+"""Process exit codes and their precedence."""
 
 from __future__ import annotations
 
@@ -11,8 +11,6 @@ from lockwarden.core.values.severity import Severity
 
 
 class ExitCode(IntEnum):
-    """What the process says to a script."""
-
     NOTHING_TO_OBJECT = 0
     FINDINGS = 1
     UNUSABLE_INPUT = 2
@@ -22,16 +20,16 @@ class ExitCode(IntEnum):
 WORST_FIRST: Final = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE, ExitCode.NOTHING_TO_OBJECT)
 
 BY_SIGNAL: Final = 128
-"""Added to a signal's number it is the exit code of a process that the signal ended."""
+"""A process terminated by a signal exits with this value plus the signal number."""
 
 
 def worst(codes: Iterable[ExitCode]) -> ExitCode:
-    """The exit code that covers several: unusable input, then findings, then what is incomplete."""
+    """Return the most severe code: unusable input, then findings, then incomplete."""
     return min(codes, key=WORST_FIRST.index, default=ExitCode.NOTHING_TO_OBJECT)
 
 
 def code_for(*, unusable: bool = False, objected: bool = False, incomplete: bool = False) -> ExitCode:
-    """The exit code of what was found: the worst of what there is."""
+    """Return the code for the most severe condition that is set."""
     if unusable:
         return ExitCode.UNUSABLE_INPUT
     if objected:
@@ -40,25 +38,24 @@ def code_for(*, unusable: bool = False, objected: bool = False, incomplete: bool
 
 
 def code_of_finding(severity: Severity) -> ExitCode:
-    """Of one thing that is told: an error objects, a warning leaves something open, a note does neither."""
+    """Map an error to FINDINGS, a warning to INCOMPLETE and a note to OK."""
     return code_for(objected=severity is Severity.ERROR, incomplete=severity is Severity.WARNING)
 
 
 def code_after_locking(code: ExitCode, *, lacking: bool) -> ExitCode:
-    """Of `lock`: that of the files as they are afterwards. `lacking` says that a platform could not be locked.
+    """Return the exit code of `lock`, given the `code` of the updated files.
 
-    Then there is something to object to where there would be nothing else. What is incomplete stays so: it may be why.
+    A platform that could not be locked turns OK into FINDINGS. INCOMPLETE is preserved, since it may be the cause.
     """
     return code_for(objected=lacking) if code is ExitCode.NOTHING_TO_OBJECT else code
 
 
 def code_of_failure(error: SourceError | ArchiveError) -> ExitCode:
-    """Of one thing that could not be had: without an answer nothing is known; any other failure is an answer."""
+    """Return INCOMPLETE if the source did not respond, and FINDINGS for any other failure."""
     return code_for(incomplete=True) if isinstance(error, NoAnswerError) else code_for(objected=True)
 
 
 def in_words(code: ExitCode) -> str:
-    """What an exit code means, for people."""
     match code:
         case ExitCode.NOTHING_TO_OBJECT:
             return "nothing to object to"

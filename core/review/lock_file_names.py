@@ -1,4 +1,4 @@
-"""What there is to say of a lock file by its name."""
+"""Check the name of a lock file."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lockwarden.core.values.severity import Severity
 
 
 def name_problems(name: str) -> Iterator[Problem]:
-    """That a file is the lock file of its folder on some disks and not on this one."""
+    """Report a name that other file systems treat as the lock file's name."""
     if name != LOCK_FILE_NAME and is_lock_file_name(name):
         yield Problem(
             code=ProblemCode.LOCK_FILE_NAME_ALIKE,

@@ -39,5 +39,5 @@ def correct_hint(hint: str, rows: Sequence[HashRow]) -> str:
 
 
 def correct_remedies(cells: Iterable[_Cell], rows: Sequence[HashRow]) -> tuple[_Cell, ...]:
-    """Apply `correct_hint` to the remedy of each coverage result."""
+    """Apply `correct_hint` to each coverage result."""
     return tuple(replace(cell, remedy=correct_hint(cell.remedy, rows)) for cell in cells)

@@ -1,7 +1,7 @@
-"""Hashes that stand in one provider's entry and are another's: told where the run knows them as that one's packages.
+"""Annotate findings whose hash belongs to another provider in the same run.
 
-It changes no verdict. Who only locks a hash proves nothing of whose it is, so that only those count here whose own
-sources stand behind it, and of them only packages: a manifest may be the same in releases of many providers.
+Verdicts do not change. Being locked does not prove ownership, so the other provider's sources must confirm the hash.
+Only packages are considered, because many providers can share a manifest.
 """
 
 from __future__ import annotations
@@ -22,7 +22,6 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version
 
 _NAMED: Final = 2
-"""Releases that are named, where several have the same package."""
 _ADVICE: Final = Reason(
     kind=ReasonKind.HINT,
     tone=Tone.ADVICE,
@@ -32,19 +31,21 @@ _Owner = tuple[ProviderAddress, Version]
 
 
 def with_other_providers(reviews: Iterable[Review]) -> tuple[Review, ...]:
-    """The reviews of one run, whose findings say of which other provider's release they are. Doing it twice is once."""
-    given = tuple(reviews)
-    asked = {row.hash for review in given for provider in review.providers for row in _findings(provider)}
-    if not asked:
-        return given
-    owners = _owners(given, asked)
-    return tuple(_of_review(review, owners) for review in given) if owners else given
+    """Add the owning release to each finding that belongs to another provider. Idempotent."""
+    all_reviews = tuple(reviews)
+    suspect_hashes = {
+        row.hash for review in all_reviews for provider in review.providers for row in _findings(provider)
+    }
+    if not suspect_hashes:
+        return all_reviews
+    owners = _owners(all_reviews, suspect_hashes)
+    return tuple(_of_review(review, owners) for review in all_reviews) if owners else all_reviews
 
 
 def _of_review(review: Review, owners: Mapping[Hash, frozenset[_Owner]]) -> Review:
     providers = tuple(_told(provider, owners) for provider in review.providers)
-    kept = all(told is provider for told, provider in zip(providers, review.providers, strict=True))
-    return review if kept else replace(review, providers=providers)
+    unchanged = all(annotated is provider for annotated, provider in zip(providers, review.providers, strict=True))
+    return review if unchanged else replace(review, providers=providers)
 
 
 def _findings(provider: ProviderReview) -> Iterable[HashRow]:
@@ -52,25 +53,27 @@ def _findings(provider: ProviderReview) -> Iterable[HashRow]:
 
 
 def _owners(reviews: Iterable[Review], asked: set[Hash]) -> Mapping[Hash, frozenset[_Owner]]:
-    """The releases of which some review has such a hash as a package that counts."""
-    found: defaultdict[Hash, set[_Owner]] = defaultdict(set)
+    """Map each hash to the releases for which it is a verified package hash."""
+    index: defaultdict[Hash, set[_Owner]] = defaultdict(set)
     for review in reviews:
         for provider in review.providers:
             for row in provider.rows:
                 if row.hash in asked and row.platforms and row.verdict in {Verdict.CONFIRMED, Verdict.NEW}:
-                    found[row.hash].add((provider.address, provider.entry.version))
-    return {hash_: frozenset(owners) for hash_, owners in found.items()}
+                    index[row.hash].add((provider.address, provider.entry.version))
+    return {hash_: frozenset(owners) for hash_, owners in index.items()}
 
 
 def _told(provider: ProviderReview, owners: Mapping[Hash, frozenset[_Owner]]) -> ProviderReview:
-    whose = {
+    other_owners = {
         row.hash: others
         for row in _findings(provider)
-        if (others := [each for each in owners.get(row.hash, ()) if each[0] != provider.address])
+        if (others := [owner for owner in owners.get(row.hash, ()) if owner[0] != provider.address])
     }
-    if not whose:
+    if not other_owners:
         return provider
-    rows = tuple(_with_owners(row, whose[row.hash]) if row.hash in whose else row for row in provider.rows)
+    rows = tuple(
+        _with_owners(row, other_owners[row.hash]) if row.hash in other_owners else row for row in provider.rows
+    )
     return provider if rows == provider.rows else replace(provider, rows=rows)
 
 
@@ -80,14 +83,16 @@ def _with_owners(row: HashRow, owners: Iterable[_Owner]) -> HashRow:
         return row
     if not row.objects:
         return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_PROVIDER, tone=Tone.NOTE, text=text)))
-    kept = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
-    return replace(row, reasons=(Reason(kind=ReasonKind.OTHER_PROVIDER, tone=Tone.AGAINST, text=text), *kept, _ADVICE))
+    reasons = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
+    return replace(
+        row, reasons=(Reason(kind=ReasonKind.OTHER_PROVIDER, tone=Tone.AGAINST, text=text), *reasons, _ADVICE)
+    )
 
 
 def _named(owners: Iterable[_Owner]) -> str:
-    first = [f"{address} {version}" for address, version in sorted(owners, key=_order)]
-    more = len(first) - _NAMED
-    return " and to ".join([*first[:_NAMED], *([f"{more} more"] if more > 0 else [])])
+    names = [f"{address} {version}" for address, version in sorted(owners, key=_order)]
+    more = len(names) - _NAMED
+    return " and to ".join([*names[:_NAMED], *([f"{more} more"] if more > 0 else [])])
 
 
 def _order(owner: _Owner) -> tuple[tuple[str, str, str], Version]:

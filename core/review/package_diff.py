@@ -1,8 +1,7 @@
-"""The difference between two packages, of a module or of a provider, file by file: what somebody looks at before they
-accept another one.
+"""File-by-file diff of two module or provider packages.
 
-Whoever made the packages chose every byte of it. So it has limits, says what it leaves out, and whoever shows its lines
-reveals them.
+Package content is untrusted. The diff is size-limited and reports what it omits. Callers must escape control
+characters.
 """
 
 from __future__ import annotations
@@ -17,26 +16,20 @@ from msgspec import Struct
 from lockwarden.core.values.labels import LabelledEnum
 
 MAX_TEXT: Final = 256 * 1024
-"""Bytes of one file whose text is compared."""
+"""Larger files are compared by digest only."""
 _MAX_LINE: Final = 400
-"""Characters of one line that is shown."""
 _MAX_LINES: Final = 500
-"""Lines that are shown of one file."""
 MAX_ALL_LINES: Final = 5_000
-"""Lines that are shown of all files together."""
 MAX_FILES: Final = 1_000
-"""Files that are shown; the others are counted."""
 _CONTEXT: Final = 3
 _MOST_PAIRS: Final = 1_000_000
-"""Pairs of lines of one file that are compared; of more, all of the old lines go and all of the new ones come."""
+"""Limit on old lines times new lines. Above it, the file is shown as fully replaced."""
 _ALL_PAIRS: Final = 10_000_000
-"""As `_MOST_PAIRS`, of all files together: some seconds."""
+"""Limits the whole diff to a few seconds."""
 
 
 @dataclass(slots=True)
 class _Room:
-    """What may still be shown, and compared."""
-
     lines: int = MAX_ALL_LINES
     pairs: int = _ALL_PAIRS
 
@@ -47,76 +40,72 @@ class PackageFile(Struct, frozen=True, kw_only=True):
     digest: str
     """SHA-256, in hexadecimal digits."""
     size: int | None = None
-    """Bytes; None where only the digest is known."""
+    """In bytes. None if only the digest is known."""
     content: bytes | None = None
-    """None where it is larger than `MAX_TEXT`, or only the digest is known."""
+    """None if the file exceeds `MAX_TEXT_BYTES` or only its digest is known."""
     mode: int | None = None
-    """Permissions; None where they are no part of the package."""
+    """Permission bits, if the package records them."""
     program: str = ""
-    """What runs it, such as `ELF x86-64`, of the program that a provider is; empty for any other file."""
+    """Format of the provider executable, such as `ELF x86-64`. Empty for other files."""
 
     @classmethod
     def of(cls, content: bytes) -> PackageFile:
-        """A file with these bytes."""
-        kept = content if len(content) <= MAX_TEXT else None
-        return cls(digest=hashlib.sha256(content).hexdigest(), size=len(content), content=kept)
+        retained = content if len(content) <= MAX_TEXT else None
+        return cls(digest=hashlib.sha256(content).hexdigest(), size=len(content), content=retained)
 
 
 class PackageTree(Struct, frozen=True, kw_only=True):
-    """A package, as somebody calls it, with its files by their paths."""
+    """A package's display name and its files by path."""
 
     name: str
     files: Mapping[str, PackageFile]
 
     @property
     def digests(self) -> Mapping[str, str]:
-        """SHA-256 by paths."""
         return {path: file.digest for path, file in self.files.items()}
 
 
 class FileChange(LabelledEnum):
-    """What becomes of a file."""
-
     ADDED = "added", "added"
     REMOVED = "removed", "removed"
     CHANGED = "changed", "changed"
     MODE_CHANGED = "mode changed", "mode changed"
-    """Its bytes are the same."""
+    """Only the permissions differ."""
 
 
 class FileDiff(Struct, frozen=True, kw_only=True):
-    """One file that is not in both packages, or not the same in both."""
+    """An added, removed or changed file."""
 
     path: str
     change: FileChange
     before: PackageFile | None
     after: PackageFile | None
     lines: tuple[str, ...] = ()
-    """A unified diff without its head, each line cut to what can be shown; not yet safe for a terminal."""
+    """Unified diff without file headers. Long lines are truncated. Control characters are not escaped."""
     not_shown: str = ""
-    """Why there are no lines, or not all; a clause, empty where all are there."""
+    """Why some or all lines are omitted. Empty if the diff is complete."""
 
 
 class PackageDiff(Struct, frozen=True, kw_only=True):
     """How one package differs from another."""
 
     before: str
-    """What the first is called."""
+    """Display name of the old package."""
     after: str
     files: tuple[FileDiff, ...]
-    """By their paths."""
+    """Sorted by path."""
     alike: int
-    """How many files are the same in both."""
+    """Number of identical files."""
     left_out: int = 0
-    """How many more files differ than are in `files`."""
+    """Number of differing files beyond `MAX_FILES`."""
 
 
 def package_diff(before: PackageTree, after: PackageTree) -> PackageDiff:
-    """Compare two packages. Files whose digests are equal are equal; of the others, texts are compared by lines."""
+    """Compare files by digest, and differing text files line by line."""
     paths = sorted(before.files.keys() | after.files.keys())
     differing = [path for path in paths if not _same(before.files.get(path), after.files.get(path))]
-    room = _Room()
-    files = [_of_file(path, before.files.get(path), after.files.get(path), room) for path in differing[:MAX_FILES]]
+    budget = _Room()
+    files = [_of_file(path, before.files.get(path), after.files.get(path), budget) for path in differing[:MAX_FILES]]
     return PackageDiff(
         before=before.name,
         after=after.name,
@@ -138,12 +127,12 @@ def _of_file(path: str, before: PackageFile | None, after: PackageFile | None, r
         change = FileChange.ADDED if before is None else FileChange.REMOVED
     elif before.digest == after.digest:
         return FileDiff(path=path, change=FileChange.MODE_CHANGED, before=before, after=after)
-    lines, why = _lines(before, after, room)
-    return FileDiff(path=path, change=change, before=before, after=after, lines=lines, not_shown=why)
+    lines, omission = _lines(before, after, room)
+    return FileDiff(path=path, change=change, before=before, after=after, lines=lines, not_shown=omission)
 
 
 def _lines(before: PackageFile | None, after: PackageFile | None, room: _Room) -> tuple[tuple[str, ...], str]:
-    """The lines that are shown, and why they are not all."""
+    """Return the diff lines and the reason for any omission."""
     texts: list[list[str]] = []
     for file in (before, after):
         if file is not None and file.content is None:
@@ -155,15 +144,15 @@ def _lines(before: PackageFile | None, after: PackageFile | None, room: _Room) -
     if room.lines <= 0:
         return (), "there are more lines than are shown"
     old, new = texts
-    found = [_shown(line) for line in _unified(old, new, room)]
-    kept = tuple(found[: min(_MAX_LINES, room.lines)])
-    room.lines -= len(kept)
-    more = len(found) - len(kept)
-    return kept, f"{more} more lines are not shown" if more else ""
+    lines = [_shown(line) for line in _unified(old, new, room)]
+    included = tuple(lines[: min(_MAX_LINES, room.lines)])
+    room.lines -= len(included)
+    omitted = len(lines) - len(included)
+    return included, f"{omitted} more lines are not shown" if omitted else ""
 
 
 def _text(content: bytes) -> list[str] | None:
-    """The lines of a text, None for what is none. A last one without a line feed has one here, which no other has."""
+    """Split text into lines, or return None for binary data. A trailing newline marks an unterminated last line."""
     if b"\0" in content:
         return None
     try:

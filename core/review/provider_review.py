@@ -1,4 +1,4 @@
-"""One provider of a review: its entry, its audit once that has ended, its rows, and what else is known of it."""
+"""The review of one provider."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ from lockwarden.core.values.severity import Severity
 
 
 class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
-    """One provider of the lock file: its entry, its audit once that has ended, and its rows.
+    """A lock file entry with its audit (None while running), hash rows and problems.
 
-    What follows from them is worked out once: a screen asks for it with every key and every result that arrives.
+    Derived values are cached because the TUI reads them on every keypress and audit event.
     """
 
     entry: LockedProvider
@@ -32,73 +32,73 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     problems: tuple[Problem, ...]
     counts: Mapping[Verdict, int]
     changes: tuple[Change, ...] = ()
-    """What the entry's change against the base does, the heaviest first; empty without a change or a base."""
+    """Changes since the base, most significant first."""
     proposed: ProviderReview | None = None
-    """The same entry judged by what the change proposes; None where it proposes nothing. It decides nothing here."""
+    """The review under the proposed policy and approvals, if any. Does not affect the result."""
     alarmed: bool = False
-    """A key signs that the policy does not name. Nothing of this provider is ever approved in bulk."""
+    """Whether the signer is not a pinned key. Disables bulk approval for the provider."""
 
     @property
     def address(self) -> ProviderAddress:
-        """Which provider."""
         return self.entry.address
 
     @property
     def waiting(self) -> bool:
-        """Whether its audit has not ended."""
         return self.audit is None
 
     @cached_property
     def objected(self) -> bool:
-        """Whether something here speaks against committing the lock file."""
+        """Whether there is a blocking hash or an error."""
         return any(row.objects for row in self.rows) or any(
             problem.severity is Severity.ERROR for problem in self.problems
         )
 
     @cached_property
     def approved(self) -> int:
-        """How many findings a record accepts."""
+        """Number of findings covered by an approval."""
         return sum(row.verdict.is_finding and not row.objects for row in self.rows)
 
     @cached_property
     def suggested(self) -> tuple[tuple[HashRow, Decision], ...]:
-        """What a bulk approval would do here, whatever a person has decided already."""
-        advised = ((row, suggestion(row.verdict, usable=row.hash.usable, alarmed=self.alarmed)) for row in self.rows)
-        return tuple((row, decision) for row, decision in advised if decision is not None)
+        """The decisions that a bulk approval would make, ignoring existing decisions."""
+        suggestions = (
+            (row, suggestion(row.verdict, usable=row.hash.usable, alarmed=self.alarmed)) for row in self.rows
+        )
+        return tuple((row, decision) for row, decision in suggestions if decision is not None)
 
     @cached_property
     def incomplete(self) -> bool:
-        """Whether something was not asked or did not answer, so that the verdicts say less than they could."""
+        """Whether any hash, required platform, source or package could not be checked."""
         if self.audit is None or self.counts.get(Verdict.UNCHECKED):
             return True
         if any(problem.code == ProblemCode.PLATFORM_UNCHECKED for problem in self.problems):
             return True
-        unanswered = {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
+        missing = {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
         return any(
-            answer.outcome in unanswered or any(package.outcome in unanswered for package in answer.packages)
-            for answer in self.audit.source_answers
+            result.outcome in missing or any(package.outcome in missing for package in result.packages)
+            for result in self.audit.source_answers
         )
 
     @property
     def exit_code(self) -> ExitCode:
-        """What a lock file with this provider alone would end with."""
+        """The exit code for a lock file with only this provider."""
         return code_for(objected=self.objected, incomplete=self.incomplete)
 
     @cached_property
     def weight(self) -> tuple[int, int]:
-        """How early it stands in a list: the alarm, loud changes, findings, what is incomplete, new, waiting, the rest.
+        """Order: changed key, blocking changes, findings, incomplete, new, pending, the rest.
 
-        Within one rank the heavier change comes first.
+        Ties go to the more significant change.
         """
-        change = min((each.kind.weight for each in self.changes), default=len(ChangeKind))
+        change = min((item.kind.weight for item in self.changes), default=len(ChangeKind))
         return (self._rank, change)
 
     @property
     def _rank(self) -> int:
-        loud = any(change.severity is Severity.ERROR for change in self.changes)
+        has_blocking_change = any(change.severity is Severity.ERROR for change in self.changes)
         ranks = (
             self.alarmed,
-            loud,
+            has_blocking_change,
             any(row.objects and row.verdict is Verdict.DISOWNED for row in self.rows),
             any(row.objects for row in self.rows),
             self.objected,

@@ -1,4 +1,4 @@
-"""Which of several installation methods the hashes that are recorded come from, beside what the clients record."""
+"""Identify added hashes that `init` would not have recorded from its first installation method."""
 
 from __future__ import annotations
 
@@ -18,25 +18,24 @@ class BeyondFirst(Struct, frozen=True, kw_only=True):
     """Hashes that the client's own `init` would not have recorded."""
 
     method: str
-    """The first method, which has the release: `init` takes its package and records what it says, and no other's."""
+    """The first installation method, which is the only one that `init` would use."""
     hashes: tuple[Hash, ...]
 
 
 def beyond_first(
     audit: Audit, added: Iterable[Hash], *, settings: ClientSettings, platforms: frozenset[Platform]
 ) -> BeyondFirst | None:
-    """What of the added hashes the client would not record from the first method of a chain; None where there is none.
+    """Return the added hashes that `init` would not record from the first method, or None.
 
-    `lockwarden lock` records what the rule selects from every method, so that the lock file holds for all of them.
-    Where the first one does not have the release for every platform, or did not answer, `init` may end there or take
-    another's package, and nothing is said.
+    `lockwarden lock` records hashes from every method so that the file works with all of them. Also returns None if the
+    first method failed or lacks a platform, since `init` may then abort or use another.
     """
     first = next((result for result in audit.source_answers if result.source.id in audit.chain[:1]), None)
     if first is None or first.outcome is not Outcome.ANSWERED or any(_lacks(first, platform) for platform in platforms):
         return None
-    taken = recorded(replace(audit, source_answers=(first,)), settings=settings, platforms=platforms)
-    others = tuple(hash_ for hash_ in added if hash_ not in taken)
-    return BeyondFirst(method=first.source.id, hashes=others) if others else None
+    recordable = recorded(replace(audit, source_answers=(first,)), settings=settings, platforms=platforms)
+    extra = tuple(hash_ for hash_ in added if hash_ not in recordable)
+    return BeyondFirst(method=first.source.id, hashes=extra) if extra else None
 
 
 def _lacks(first: SourceAnswer, platform: Platform) -> bool:

@@ -1,4 +1,4 @@
-"""Whether an entry has what the policy requires of it. Every objection names the rule."""
+"""Check an entry against the policy's `require` blocks. Every violation cites its rule."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES, SignatureScheme
 
 ApprovalOf = Callable[[Hash], Approval | None]
-"""The record that accepts a hash of an entry today; None without one."""
+"""Returns the currently valid approval of a hash, if any."""
 
 
 def place_problems(address: ProviderAddress, requirements: Sequence[PolicyRequirement]) -> Iterator[Problem]:
-    """Objections to where a provider comes from; they need no audit."""
+    """Check the provider's host and namespace. Needs no audit."""
     for requirement in requirements:
         if requirement.hosts is not None and address.hostname.ascii not in requirement.hosts:
             yield Problem(
@@ -55,9 +55,9 @@ def entry_problems(
     *,
     approved: ApprovalOf,
 ) -> Iterator[Problem]:
-    """Objections to what the entry locks. `approved` gives the record that accepts a hash, whatever else covers it.
+    """Check the required signatures, schemes and platforms.
 
-    What could not be asked is no objection: then the requirement is open, and the audit is incomplete.
+    A requirement that could not be checked makes the audit incomplete rather than failed.
     """
     for requirement in requirements:
         if requirement.signed:
@@ -69,9 +69,9 @@ def entry_problems(
 
 
 def unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ...]:
-    """Confirmed hashes that no counting signature covers, itself or the archive that they were computed from.
+    """Return confirmed hashes with no accepted signature on the hash or its archive.
 
-    What a mirror that the policy trusts gives out needs no signature: the policy has said so.
+    Hashes from a mirror that the policy trusts are exempt.
     """
     return tuple(
         hash_ for hash_ in sorted(entry.hash_set) if evidence.confirms(hash_) and not meets_signed_rule(hash_, evidence)
@@ -80,15 +80,15 @@ def unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ..
 
 def meets_signed_rule(hash_: Hash, evidence: Evidence) -> bool:
     """Return whether the hash satisfies `require { signed = true }`."""
-    for seen in evidence.observations(hash_):
-        if not evidence.counts(hash_, seen):
+    for observation in evidence.observations(hash_):
+        if not evidence.counts(hash_, observation):
             continue
-        match seen:
+        match observation:
             case SignedBy():
                 return True
-            case ComputedLocally() if seen.package_zh is not None and _signed(seen.package_zh, evidence):
+            case ComputedLocally() if observation.package_zh is not None and _signed(observation.package_zh, evidence):
                 return True
-            case ComputedLocally() | ReportedByTrustedMirror() if seen.source in evidence.trusted_mirrors:
+            case ComputedLocally() | ReportedByTrustedMirror() if observation.source in evidence.trusted_mirrors:
                 return True
             case _:
                 pass
@@ -96,19 +96,19 @@ def meets_signed_rule(hash_: Hash, evidence: Evidence) -> bool:
 
 
 def _signed(zh: Hash, evidence: Evidence) -> bool:
-    return any(isinstance(seen, SignedBy) and seen.vouches for seen in evidence.observations(zh))
+    return any(isinstance(observation, SignedBy) and observation.vouches for observation in evidence.observations(zh))
 
 
 def _unsigned(
     entry: LockedProvider, evidence: Evidence, requirement: PolicyRequirement, approved: ApprovalOf
 ) -> Iterator[Problem]:
-    bare = [hash_ for hash_ in unsigned_hashes(entry, evidence) if approved(hash_) is None]
-    if bare:
-        count = "hash is" if len(bare) == 1 else "hashes are"
+    unsigned = [hash_ for hash_ in unsigned_hashes(entry, evidence) if approved(hash_) is None]
+    if unsigned:
+        subject = "hash is" if len(unsigned) == 1 else "hashes are"
         yield Problem(
             code=ProblemCode.NOT_SIGNED,
             severity=Severity.ERROR,
-            message=f"{len(bare)} locked {count} not covered by any signature that counts, such as {bare[0]},"
+            message=f"{len(unsigned)} locked {subject} not covered by any signature that counts, such as {unsigned[0]},"
             f" and {requirement.rule} requires one",
             hint=f"{_to_be_signed(evidence)}, or record an approval of the hashes",
         )
@@ -121,22 +121,21 @@ def _to_be_signed(evidence: Evidence) -> str:
 
 
 def no_record(_: Hash) -> Approval | None:
-    """Of hashes that nobody has approved."""
     return None
 
 
 def covered_by(scheme: SignatureScheme, hash_: Hash, evidence: Evidence, approved: ApprovalOf = no_record) -> bool:
-    """Whether a signature of the scheme that counts covers the hash, or the archive that it was computed from.
+    """Return whether an accepted `scheme` signature covers the hash or its archive.
 
-    Approvals are documents, too: what a record names is covered by the signature that it stands under.
+    The signature on an approvals file covers the hashes that it approves.
     """
     if _approved_by(scheme, hash_, approved):
         return True
-    for seen in evidence.observations(hash_):
-        match seen:
-            case SignedBy() | OtherSignature() if _of_scheme(seen, scheme):
+    for candidate in evidence.observations(hash_):
+        match candidate:
+            case SignedBy() | OtherSignature() if _of_scheme(candidate, scheme):
                 return True
-            case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, seen):
+            case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, candidate):
                 if _approved_by(scheme, archive, approved):
                     return True
                 if any(_of_scheme(observation, scheme) for observation in evidence.observations(archive)):
@@ -154,12 +153,12 @@ def _approved_by(scheme: SignatureScheme, hash_: Hash, approved: ApprovalOf) -> 
 def without_signature(
     entry: LockedProvider, evidence: Evidence, scheme: SignatureScheme, approved: ApprovalOf
 ) -> tuple[tuple[Hash, ...], bool]:
-    """The locked hashes that nothing objects to and no signature of a scheme covers; and whether there are any at all.
+    """Return the confirmed or approved hashes that lack a `scheme` signature.
 
-    What a record accepts is among them: a record that nobody has signed is no signature.
+    The second value is whether the entry has any confirmed or approved hash. An unsigned approval is not a signature.
     """
-    held = [hash_ for hash_ in sorted(entry.hash_set) if evidence.confirms(hash_) or approved(hash_) is not None]
-    return tuple(hash_ for hash_ in held if not covered_by(scheme, hash_, evidence, approved)), bool(held)
+    accepted = [hash_ for hash_ in sorted(entry.hash_set) if evidence.confirms(hash_) or approved(hash_) is not None]
+    return tuple(hash_ for hash_ in accepted if not covered_by(scheme, hash_, evidence, approved)), bool(accepted)
 
 
 def _of_scheme(seen: Observation, scheme: SignatureScheme) -> bool:
@@ -179,15 +178,15 @@ def _without_signature(
     scheme: SignatureScheme,
     approved: ApprovalOf,
 ) -> Iterator[Problem]:
-    """A scheme whose signature is required and is not there; that none was found is no excuse."""
-    bare, any_held = without_signature(entry, evidence, scheme, approved)
-    if any_held and not bare:
+    """Report a missing required signature, even if no hash was confirmed at all."""
+    unsigned, any_accepted = without_signature(entry, evidence, scheme, approved)
+    if any_accepted and not unsigned:
         return
-    lacking = f"{len(bare)} of the locked hashes, such as {bare[0]}" if bare else "any locked hash"
+    subject = f"{len(unsigned)} of the locked hashes, such as {unsigned[0]}" if unsigned else "any locked hash"
     yield Problem(
         code=ProblemCode.SIGNATURE_REQUIRED,
         severity=Severity.ERROR,
-        message=f"no {scheme} signature that counts covers {lacking}, and {requirement.rule} requires one",
+        message=f"no {scheme} signature that counts covers {subject}, and {requirement.rule} requires one",
         hint=Hint(
             "record approvals of the hashes, and have them signed: lockwarden approve-sign", Action.APPROVE_AND_SIGN
         )
@@ -216,21 +215,21 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
         absent = package is not None and package.outcome is Outcome.NOT_THERE
         for scheme in sorted(requirement.schemes or {""}):
             schemes = {scheme} if scheme else PREFERRED_SCHEMES
-            known = {
+            confirmed = {
                 hash_
                 for hash_ in evidence.audit.observations
                 if platform in evidence.platforms_of(hash_) and hash_.scheme in schemes and evidence.confirms(hash_)
             }
-            if known & entry.hash_set:
+            if confirmed & entry.hash_set:
                 continue
             subject = f"{scheme}:{platform}"
-            what = f"{scheme} hash of {platform}" if scheme else f"hash of {platform}"
-            if known:
+            description = f"{scheme} hash of {platform}" if scheme else f"hash of {platform}"
+            if confirmed:
                 yield Problem(
                     code=ProblemCode.PLATFORM_REQUIRED,
                     subject=subject,
                     severity=Severity.ERROR,
-                    message=f"no {what} is locked, which {requirement.rule} requires",
+                    message=f"no {description} is locked, which {requirement.rule} requires",
                     hint=Hint(
                         f"“lockwarden lock --platform {platform}” adds it", Action.LOCK_PLATFORM, platform=platform
                     ),
@@ -249,13 +248,12 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
                     code=ProblemCode.PLATFORM_UNCHECKED,
                     subject=subject,
                     severity=Severity.WARNING,
-                    message=f"it is not known whether the {what} is locked, which {requirement.rule} requires",
+                    message=f"it is not known whether the {description} is locked, which {requirement.rule} requires",
                     hint=_to_know(platform, evidence),
                 )
 
 
 def _to_know(platform: Platform, evidence: Evidence) -> str:
-    """What tells whether a platform is locked: looking at its package, or what lets it be looked at."""
     origin = evidence.origin
     package = None if origin is None else origin.package(platform)
     if package is not None and package.outcome is not Outcome.NOT_ASKED:
@@ -266,12 +264,12 @@ def _to_know(platform: Platform, evidence: Evidence) -> str:
 
 
 def _unchecked(hash_: Hash, evidence: Evidence) -> bool:
-    """Whether the hash may be of any platform, which its own verdict says already."""
+    """Return whether the hash could belong to any platform. Its own verdict already reports this."""
     return hash_.usable and not evidence.confirms(hash_) and bool(open_questions(hash_, evidence))
 
 
 def _spelt(host: Hostname) -> str:
-    """A host with its ASCII form where that differs: look-alike letters are told apart in no other way."""
+    """Append the Punycode form of an international host, which exposes homoglyphs."""
     return f"{host.display} ({host.ascii})" if host.international else host.display
 
 

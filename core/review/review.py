@@ -1,4 +1,4 @@
-"""A review: a lock file, its audits and the decisions made of its hashes; it yields the next lock file."""
+"""The review of a lock file: its audits, verdicts and the user's decisions."""
 
 from __future__ import annotations
 
@@ -35,18 +35,18 @@ if TYPE_CHECKING:
     from lockwarden.core.lockfile.edit import HashChange
 
 _OPEN: Final = OPEN_CODES | OPEN_STANDARDS
-"""Codes of what is known before anything is audited that leaves the answer open."""
+"""Context problems that make the review incomplete."""
 
 
 class Review(Struct, frozen=True, kw_only=True):
-    """The whole review of one lock file."""
+    """Immutable review state of one lock file."""
 
     lock_file: LockFile
     settings: ClientSettings
     platforms: frozenset[Platform]
-    """The platforms whose hashes are wanted; others were looked at only to explain what is locked."""
+    """The requested platforms. Others are inspected only to explain locked hashes."""
     providers: tuple[ProviderReview, ...]
-    """In the order of the lock file; then those that the client makes of its entries."""
+    """In file order, followed by the entries that OpenTofu derives."""
     decisions: Decisions = msgspec.field(default_factory=Decisions)
     standards: Standards = NO_STANDARDS
 
@@ -59,16 +59,16 @@ class Review(Struct, frozen=True, kw_only=True):
         platforms: Iterable[Platform],
         standards: Standards = NO_STANDARDS,
     ) -> Review:
-        """A review before any audit has ended."""
-        wanted = frozenset(platforms)
-        waiting = tuple(
-            review_provider(entry, None, settings=settings, platforms=wanted, standards=standards)
+        """Create a review in which every audit is pending."""
+        requested = frozenset(platforms)
+        pending = tuple(
+            review_provider(entry, None, settings=settings, platforms=requested, standards=standards)
             for entry in lock_file.entries
         )
-        return cls(lock_file=lock_file, settings=settings, platforms=wanted, providers=waiting, standards=standards)
+        return cls(lock_file=lock_file, settings=settings, platforms=requested, providers=pending, standards=standards)
 
     def with_audit(self, audit: Audit) -> Review:
-        """The review with one provider's audit ended; the others and the decisions stay as they are."""
+        """Return a copy with one provider evaluated against its finished audit."""
         return replace(
             self,
             providers=tuple(
@@ -78,48 +78,49 @@ class Review(Struct, frozen=True, kw_only=True):
         )
 
     def with_standards(self, standards: Standards) -> Review:
-        """The review held against other standards; every audit that has ended is judged anew by them."""
-        held = replace(self, standards=standards)
+        """Return a copy with every provider re-evaluated in `context`."""
+        updated = replace(self, standards=standards)
         return replace(
-            held, providers=tuple(held._judged(provider.entry, provider.audit) for provider in self.providers)
+            updated, providers=tuple(updated._judged(provider.entry, provider.audit) for provider in self.providers)
         )
 
     def _judged(self, entry: LockedProvider, audit: Audit | None) -> ProviderReview:
         return review_provider(entry, audit, settings=self.settings, platforms=self.platforms, standards=self.standards)
 
     def with_decisions(self, decisions: Decisions) -> Review:
-        """The review with other decisions."""
         return replace(self, decisions=decisions)
 
     def provider(self, address: ProviderAddress) -> ProviderReview:
-        """One provider; raises KeyError for one that the lock file does not have."""
+        """Return a provider's review. Raises KeyError if it is not in the lock file."""
         for provider in self.providers:
             if provider.address == address:
                 return provider
         raise KeyError(str(address))
 
     def decision(self, provider: ProviderReview, row: HashRow) -> Decision:
-        """What is decided of a row: what the operator said, or how it stands without."""
-        made = self.decisions.of(HashKey.of(provider.address, row.hash))
-        return made if made is not None and _fits(made, locked=row.locked) else default_decision(row.verdict)
+        """Return the user's decision for a row, or the default."""
+        explicit = self.decisions.of(HashKey.of(provider.address, row.hash))
+        return (
+            explicit if explicit is not None and _fits(explicit, locked=row.locked) else default_decision(row.verdict)
+        )
 
     def suggested(self, providers: Iterable[ProviderReview]) -> tuple[tuple[HashKey, Decision], ...]:
-        """What one key accepts for these providers. Never a finding, and nothing that a person has decided already."""
+        """Return the decisions for a bulk approval. Findings and already decided hashes are excluded."""
         return tuple(
-            (HashKey.of(provider.address, row.hash), advised)
+            (HashKey.of(provider.address, row.hash), suggested_decision)
             for provider in providers
-            for row, advised in provider.suggested
+            for row, suggested_decision in provider.suggested
             if self.decision(provider, row) is Decision.UNDECIDED
         )
 
     @property
     def changes(self) -> Mapping[ProviderAddress, HashChange]:
-        """What the decisions change, by provider; providers without a change are not in it."""
-        found = ((provider.address, self.change(provider)) for provider in self.providers)
-        return MappingProxyType({address: change for address, change in found if change is not None})
+        """Pending edits by provider. Unchanged providers are omitted."""
+        pairs = ((provider.address, self.change(provider)) for provider in self.providers)
+        return MappingProxyType({address: change for address, change in pairs if change is not None})
 
     def change(self, provider: ProviderReview) -> HashChange | None:
-        """What the decisions change at one provider; None where they change nothing."""
+        """Return the provider's pending edit, or None."""
         from lockwarden.core.lockfile.edit import HashChange
 
         by_decision = {decision: frozenset(self._decided(provider, decision)) for decision in Decision}
@@ -127,44 +128,46 @@ class Review(Struct, frozen=True, kw_only=True):
         return HashChange(add=add, drop=drop) if add or drop else None
 
     def judged(self, provider: ProviderReview, entry: LockedProvider) -> ProviderReview:
-        """The provider with another entry, judged by the same audit and the same standards."""
+        """Evaluate a different entry with the provider's audit and this review's context."""
         return self._judged(entry, provider.audit)
 
     def _decided(self, provider: ProviderReview, decision: Decision) -> Iterable[Hash]:
         return (row.hash for row in provider.rows if self.decision(provider, row) is decision)
 
     def next_lock_file(self, second_reader: SecondReader) -> bytes:
-        """The bytes of the lock file as decided; what nobody touched stays byte for byte."""
+        """Return the lock file with the decisions applied. All other bytes are preserved."""
         from lockwarden.core.lockfile.edit import edited
 
         return edited(self.lock_file, self.changes, second_reader)
 
     @property
     def problems(self) -> tuple[Problem, ...]:
-        """What is known of the policy, the approvals and the base themselves."""
+        """Problems with the policy, approvals and base."""
         proposed = self._proposed
         return self.standards.problems if proposed is None else (*self.standards.problems, proposed)
 
     @property
     def _proposed(self) -> Problem | None:
-        """How it would end by what the change proposes, once everything is audited."""
-        judged = [provider.proposed for provider in self.providers]
+        """A note with the exit code under the proposed context, once all audits finish."""
+        proposed_reviews = [provider.proposed for provider in self.providers]
         if self.standards.proposed is None or any(provider.waiting for provider in self.providers):
             return None
-        code = _code_of([provider for provider in judged if provider is not None], self.standards.proposed.problems)
-        own = _code_of(self.providers, self.standards.problems)
-        same = "too" if code is own else f"not {int(own)}"
+        code = _code_of(
+            [provider for provider in proposed_reviews if provider is not None], self.standards.proposed.problems
+        )
+        actual = _code_of(self.providers, self.standards.problems)
+        comparison = "too" if code is actual else f"not {int(actual)}"
         return Problem(
             code=ProblemCode.PROPOSED_STANDARDS,
             severity=Severity.NOTE,
             message="by the policy and the approvals that this change proposes, it would end with exit code"
-            f" {int(code)}, {same}",
+            f" {int(code)}, {comparison}",
             hint="what a change proposes counts once the base has it",
         )
 
     @property
     def removed(self) -> tuple[LockedProvider, ...]:
-        """Entries that the base has and the lock file has not, but for those that moved to another registry."""
+        """Entries removed since the base, except those that moved to another registry."""
         moved = {entry.address for side in self.standards.sides for entry in side.moved.values()}
         return tuple(
             provider
@@ -174,7 +177,7 @@ class Review(Struct, frozen=True, kw_only=True):
 
     @property
     def changed(self) -> bool:
-        """Whether the file is another one than its base has, or lies elsewhere; never without a base."""
+        """Whether the file was added, renamed or modified since the base. False without a base."""
         sides = self.standards.sides
         if any(side.lock_file is None or side.renamed_from for side in sides):
             return True
@@ -182,8 +185,8 @@ class Review(Struct, frozen=True, kw_only=True):
 
     @property
     def loudest(self) -> tuple[ProviderReview, Problem] | None:
-        """The error that a reader should see first, with its provider: the alarm, then the heaviest change."""
-        for provider in sorted(self.providers, key=lambda each: (each.weight, each.address.sort_key)):
+        """The most important error and its provider. A changed signing key comes first."""
+        for provider in sorted(self.providers, key=lambda review: (review.weight, review.address.sort_key)):
             for problem in provider.problems:
                 if problem.severity is Severity.ERROR:
                     return provider, problem
@@ -191,21 +194,20 @@ class Review(Struct, frozen=True, kw_only=True):
 
     @property
     def counts(self) -> Mapping[Verdict, int]:
-        """How many hashes have each verdict; hashes whose audit has not ended are not counted."""
+        """Number of hashes per verdict, excluding pending audits."""
         return Counter(row.verdict for provider in self.providers if not provider.waiting for row in provider.rows)
 
     @property
     def exit_code(self) -> ExitCode:
-        """What a script is told: findings before incompleteness before nothing to object to."""
         return _code_of(self.providers, self.standards.problems)
 
     @property
     def answer(self) -> Answer:
-        """Whether to commit, in words, while audits may still end."""
+        """The status, assuming that pending audits are still running."""
         return self.answer_while(running=True)
 
     def answer_while(self, *, running: bool) -> Answer:
-        """The same while audits are `running` or not: what waits for one that never comes was not checked."""
+        """Return the status. If audits are no longer `running`, pending providers make it INCOMPLETE."""
         if self.exit_code is ExitCode.FINDINGS:
             return Answer.FINDINGS
         if running and any(provider.waiting for provider in self.providers):
@@ -214,14 +216,14 @@ class Review(Struct, frozen=True, kw_only=True):
 
 
 def _code_of(providers: Iterable[ProviderReview], problems: Iterable[Problem]) -> ExitCode:
-    known = tuple(problems)
-    own = code_for(
-        objected=any(problem.severity is Severity.ERROR for problem in known),
-        incomplete=any(problem.code in _OPEN for problem in known),
+    context_problems = tuple(problems)
+    context_code = code_for(
+        objected=any(problem.severity is Severity.ERROR for problem in context_problems),
+        incomplete=any(problem.code in _OPEN for problem in context_problems),
     )
-    return worst((own, *(provider.exit_code for provider in providers)))
+    return worst((context_code, *(provider.exit_code for provider in providers)))
 
 
 def _fits(decision: Decision, *, locked: bool) -> bool:
-    """Whether a decision still makes sense, now that the lock file may have been written in between."""
+    """Return whether a decision still applies. The file may have been written since it was made."""
     return decision is not Decision.ADD if locked else decision in {Decision.ADD, Decision.UNDECIDED}

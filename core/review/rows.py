@@ -1,7 +1,6 @@
-"""The rows of a review: every hash that is locked or seen, with its verdict, grouped by package.
+"""Build a review's rows: one for every locked or observed hash.
 
-Findings stand on top. Then comes each platform's package, its `h1` and its `zh` side by side. Last is what is no
-package, such as the manifest that a list of hashes names.
+Findings come first, then each platform's `h1` and `zh`, then files that are not packages, such as the manifest.
 """
 
 from __future__ import annotations
@@ -34,36 +33,36 @@ _WAITING = Reason(kind=ReasonKind.AUDIT_PENDING, tone=Tone.OPEN, text="the audit
 
 
 class Moved(StrEnum):
-    """How a hash moved against the state that the lock file is reviewed against."""
+    """How a hash changed since the base."""
 
     ADDED = "added"
     REMOVED = "removed"
 
 
 class HashRow(Struct, frozen=True, kw_only=True):
-    """One hash of the review and everything that is known of it."""
+    """A hash with its verdict and evidence."""
 
     hash: Hash
     locked: bool
     line: int | None
-    """Line in the lock file, from 1; None for a hash that is not locked."""
+    """1-based line in the lock file, or None if not locked."""
     verdict: Verdict
     reasons: tuple[Reason, ...]
     disposition: HashDisposition
     observations: tuple[Observation, ...]
     platforms: frozenset[Platform]
     label: str
-    """The platforms in words, or what the hash is instead of a platform's package."""
+    """The platform names, `NOT_A_PACKAGE` or `UNKNOWN_PLATFORM`."""
     package: str
     """Rows with the same non-empty value are hashes of one package."""
     computed: bool
-    """Some package here hashed to it, whether or not that package counts."""
+    """Whether the hash was computed from a package, trusted or not."""
     beyond_the_client: bool = False
-    """It is new by a signature that no client reads, and that a rule of the policy lets count."""
+    """Whether the hash is `new` only because of a trusted signature that Terraform and OpenTofu do not read."""
     moved: Moved | None = None
-    """None when it did not move, or when there is nothing to compare with."""
+    """None if unchanged or there is no base."""
     approval: Approval | None = None
-    """The record that accepts the hash today, whatever its verdict."""
+    """The currently valid approval, regardless of the verdict."""
     restriction: Restriction | None = None
     """Why no command or bulk approval may add the hash to an entry that lacks it."""
     withheld: bool = False
@@ -81,12 +80,12 @@ class HashRow(Struct, frozen=True, kw_only=True):
 
     @property
     def objects(self) -> bool:
-        """Whether the row speaks against committing; a record accepts an unexplained hash, never a disowned one."""
+        """Whether the hash is disowned, or is unexplained and has no approval."""
         return self.verdict is Verdict.DISOWNED or (self.verdict is Verdict.UNEXPLAINED and self.approval is None)
 
 
 def first_lines(entry: LockedProvider) -> dict[Hash, int]:
-    """The locked hashes in their order, each with the first line that it stands in."""
+    """Map each locked hash to the line of its first occurrence, in file order."""
     locked: dict[Hash, int] = {}
     for hash_ in entry.hashes:
         locked.setdefault(hash_.hash, hash_.line)
@@ -99,24 +98,23 @@ def rows_of(
     recorded: Mapping[Hash, str],
     removed: Iterable[Hash] = (),
 ) -> tuple[HashRow, ...]:
-    """All rows of one provider, in the order in which they are shown.
+    """Build a provider's rows in display order.
 
-    `locked` gives the line of each locked hash, `recorded` the reason for each that a client would record; `removed`
-    are hashes that were locked once and have rows, too.
+    `locked` maps hashes to lines. `recorded` maps the hashes that a client would record to the reason. `removed` hashes
+    were locked at the base and also get rows.
     """
-    seen = dict.fromkeys((*locked, *sorted(removed), *evidence.audit.observations))
-    return in_order(_row(hash_, locked.get(hash_), evidence, recorded.get(hash_, "")) for hash_ in seen)
+    hashes = dict.fromkeys((*locked, *sorted(removed), *evidence.audit.observations))
+    return in_order(_row(hash_, locked.get(hash_), evidence, recorded.get(hash_, "")) for hash_ in hashes)
 
 
 def in_order(rows: Iterable[HashRow]) -> tuple[HashRow, ...]:
-    """The rows of one provider as they are shown."""
-    found = list(rows)
-    held = frozenset(row.package for row in found if row.locked)
-    return tuple(sorted(found, key=lambda row: _order(row, held)))
+    all_rows = list(rows)
+    locked_packages = frozenset(row.package for row in all_rows if row.locked)
+    return tuple(sorted(all_rows, key=lambda row: _order(row, locked_packages)))
 
 
 def waiting_rows(locked: Mapping[Hash, int]) -> tuple[HashRow, ...]:
-    """The rows of a provider whose audit has not ended: its locked hashes, of which nothing is known yet."""
+    """Build unchecked rows for a provider whose audit has not finished."""
     return tuple(
         HashRow(
             hash=hash_,
@@ -141,25 +139,25 @@ def held_against(
     standards: Standards = NO_STANDARDS,
     foreign: Mapping[Hash, LockedElsewhere] = MappingProxyType({}),
 ) -> tuple[HashRow, ...]:
-    """The rows with how each moved, who has approved it, and which other version it is of; told among the reasons."""
+    """Add changes since the base, approvals and other-version matches to the rows."""
     added, removed = standards.added(entry), standards.removed(entry)
-    told = (_of_another_version(row, foreign) if row.hash in foreign else row for row in rows)
-    return tuple(_held_against(row, entry, standards, added, removed) for row in told)
+    annotated = (_of_another_version(row, foreign) if row.hash in foreign else row for row in rows)
+    return tuple(_held_against(row, entry, standards, added, removed) for row in annotated)
 
 
 def _of_another_version(row: HashRow, foreign: Mapping[Hash, LockedElsewhere]) -> HashRow:
-    """A row of a hash that is known for another version, with what that means in place of the advice."""
-    way = foreign[row.hash]
-    alarmed = alarming(foreign)
-    if not alarmed or (row.hash not in alarmed and not way.undecided):
-        text = f"also of {way.version}, {way.how}: it may be of a file that both releases have"
+    """Note that the hash is known for another version. If that is an error, replace the row's hint."""
+    record = foreign[row.hash]
+    reportable = alarming(foreign)
+    if not reportable or (row.hash not in reportable and not record.undecided):
+        text = f"also of {record.version}, {record.how}: it may be of a file that both releases have"
         return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.NOTE, text=text)))
-    place = f"{way.version}, {way.how}"
-    text = f"also of {place}: {ONE_IS_RIGHT}" if way.undecided else f"belongs to {place}"
-    belongs = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
-    advice = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=way.remedy)
-    kept = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
-    return replace(row, reasons=(belongs, *kept, advice))
+    owner = f"{record.version}, {record.how}"
+    text = f"also of {owner}: {ONE_IS_RIGHT}" if record.undecided else f"belongs to {owner}"
+    finding = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
+    hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=record.remedy)
+    reasons = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
+    return replace(row, reasons=(finding, *reasons, hint))
 
 
 def _held_against(
@@ -177,17 +175,17 @@ def _held_against(
         )
     elif approval is not None:
         text = f"approved by {approval.by} on {approval.at:%Y-%m-%d}, until {approval.ends}: {approval.reason}"
-        advised = (reason for reason in reasons if reason.tone is not Tone.ADVICE)
+        without_hints = (reason for reason in reasons if reason.tone is not Tone.ADVICE)
         reasons = (
             Reason(kind=ReasonKind.APPROVED, tone=Tone.FOR, text=text, evidence=(str(approval),)),
             *_signed(approval),
-            *advised,
+            *without_hints,
         )
     elif expired is not None:
-        over = f"held until {expired.ends} and no longer counts"
+        state = f"held until {expired.ends} and no longer counts"
         if expired.is_to_come(standards.today):
-            over = f"claims to be made on {expired.at:%Y-%m-%d}, which is still to come, and does not count"
-        text = f"the approval of {expired.by} {over}"
+            state = f"claims to be made on {expired.at:%Y-%m-%d}, which is still to come, and does not count"
+        text = f"the approval of {expired.by} {state}"
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_NOT_CURRENT, tone=Tone.NOTE, text=text, evidence=(str(expired),)),
@@ -206,17 +204,17 @@ def _held_against(
 
 
 def _where_it_was(hash_: Hash, entry: LockedProvider, standards: Standards, moved: Moved) -> str:
-    """How the sides had a hash that came or went; also under the registry that the provider moved from."""
+    """Describe an added or removed hash at the base, following a registry move."""
     moves = ((side.name, side.moved.get(entry.address)) for side in standards.sides)
-    places = [f"at {name} it was locked for {old.address}" for name, old in moves if old and hash_ in old.hash_set]
-    if moved is Moved.ADDED and places:
-        return " and ".join(dict.fromkeys(places))
+    locations = [f"at {name} it was locked for {old.address}" for name, old in moves if old and hash_ in old.hash_set]
+    if moved is Moved.ADDED and locations:
+        return " and ".join(dict.fromkeys(locations))
     sides = " and ".join(dict.fromkeys(side.name for side in comparable(standards.sides)))
     return f"it {'is not locked' if moved is Moved.ADDED else 'was locked'} at {sides}"
 
 
 def _with_signer(disposition: HashDisposition, approval: Approval | None) -> HashDisposition:
-    """Approvals are signed documents as well: who signed one is among the hash's signers, and vouches for nothing."""
+    """List the approval's signer among the hash's signers. This does not confirm the hash."""
     signature = None if approval is None else approval.signature
     if signature is None:
         return disposition
@@ -225,41 +223,41 @@ def _with_signer(disposition: HashDisposition, approval: Approval | None) -> Has
 
 
 def _signed(approval: Approval) -> Iterator[Reason]:
-    """Whose key has signed the record, whoever its author says they are."""
-    found = approval.signature
-    if found is not None:
-        text = f"the approval is signed by {found.who}, {found.scheme}, serial {found.serial}"
-        yield Reason(kind=ReasonKind.APPROVAL_SIGNED, tone=Tone.FOR, text=text, evidence=found.rules)
+    """Report the key that signed the approval, which may not belong to its claimed author."""
+    signature = approval.signature
+    if signature is not None:
+        text = f"the approval is signed by {signature.who}, {signature.scheme}, serial {signature.serial}"
+        yield Reason(kind=ReasonKind.APPROVAL_SIGNED, tone=Tone.FOR, text=text, evidence=signature.rules)
 
 
 def _row(hash_: Hash, line: int | None, evidence: Evidence, recorded: str) -> HashRow:
     locked = line is not None
-    judgement = judge_locked(hash_, evidence) if locked else judge_unlocked(hash_, evidence, recorded=recorded)
+    evaluation = judge_locked(hash_, evidence) if locked else judge_unlocked(hash_, evidence, recorded=recorded)
     observations = evidence.observations(hash_)
     platforms = evidence.platforms_of(hash_)
     return HashRow(
         hash=hash_,
         locked=locked,
         line=line,
-        verdict=judgement.verdict,
-        reasons=judgement.reasons,
+        verdict=evaluation.verdict,
+        reasons=evaluation.reasons,
         disposition=_disposition(hash_, evidence),
         observations=observations,
         platforms=platforms,
         label=_label(platforms, observations),
         package=_package(hash_, observations),
         computed=any(isinstance(observation, ComputedLocally) for observation in observations),
-        beyond_the_client=judgement.beyond_the_client,
+        beyond_the_client=evaluation.beyond_the_client,
     )
 
 
 def _disposition(hash_: Hash, evidence: Evidence) -> HashDisposition:
-    """What the sources said, of the mirrors whom the policy trusts, and the signers beside GPG's whom it names."""
-    before, judged = (audit.dispositions.get(hash_, NOTHING) for audit in (evidence.before_policy, evidence.audit))
+    """Return the raw disposition, with mirror trust and non-GPG signers taken from the policy."""
+    before, after = (audit.dispositions.get(hash_, NOTHING) for audit in (evidence.before_policy, evidence.audit))
     return replace(
         before,
-        reported_by_trusted_mirror=judged.reported_by_trusted_mirror,
-        signed_otherwise_by=judged.signed_otherwise_by,
+        reported_by_trusted_mirror=after.reported_by_trusted_mirror,
+        signed_otherwise_by=after.signed_otherwise_by,
     )
 
 
@@ -282,11 +280,11 @@ def _package(hash_: Hash, observations: Iterable[Observation]) -> str:
 
 
 def _order(row: HashRow, held: frozenset[str]) -> tuple[int, tuple[int, str], bool, str, bool, bool, str]:
-    """Where a row stands; `held` names the packages of locked hashes, which come before others of their platform."""
-    last = (row.hash.scheme != H1, not row.locked, row.hash.text)
+    """Return the display position. Within a platform, locked packages come first."""
+    tiebreak = (row.hash.scheme != H1, not row.locked, row.hash.text)
     if row.verdict.is_finding:
-        return (0 if row.verdict is Verdict.DISOWNED else 1, (0, ""), False, "", *last)
+        return (0 if row.verdict is Verdict.DISOWNED else 1, (0, ""), False, "", *tiebreak)
     if row.platforms:
         first = min(by_popularity(platform) for platform in row.platforms)
-        return (3, first, row.package not in held, row.package, *last)
-    return (4 if row.label == NOT_A_PACKAGE else 2, (0, ""), False, "", *last)
+        return (3, first, row.package not in held, row.package, *tiebreak)
+    return (4 if row.label == NOT_A_PACKAGE else 2, (0, ""), False, "", *tiebreak)

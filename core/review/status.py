@@ -1,4 +1,4 @@
-"""Whether to commit, in words: every report and every screen says it with these."""
+"""The overall status shown in reports and the TUI."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from lockwarden.core.values.labels import LabelledEnum
 
 
 class Answer(LabelledEnum):
-    """What a review, or a file without one, comes to; the worst first."""
+    """The status of a lock file, worst first."""
 
     UNREADABLE = "Cannot be read", "Cannot be read"
     UNWRITTEN = "Could not be written", "Could not be written"
-    """The one thing that can be wrong with a file that could be read and reviewed."""
+    """The file was reviewed but could not be saved."""
     FINDINGS = "Do not commit yet", "Do not commit yet"
     INCOMPLETE = "Not everything was checked", "Not everything was checked"
     CHECKING = "Still checking", "Still checking"
@@ -23,7 +23,6 @@ class Answer(LabelledEnum):
 
     @property
     def objects(self) -> bool:
-        """Whether a person has to see to it."""
         return self in {Answer.UNREADABLE, Answer.UNWRITTEN, Answer.FINDINGS}
 
 
@@ -36,5 +35,5 @@ _ANSWERS: Final = {
 
 
 def answer_for(code: ExitCode) -> Answer:
-    """What the exit code of what is no lock file means, such as of modules, in the words of every report."""
+    """Return the status for a check that has no lock file review, such as a module check."""
     return _ANSWERS[code]

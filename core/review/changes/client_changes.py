@@ -1,4 +1,4 @@
-"""That a change names another client in the comment at the top of a lock file, by which people and tools go."""
+"""Detect a switch between Terraform and OpenTofu in the lock file header."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ from lockwarden.core.values.severity import Severity
 
 
 def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Client | None) -> Iterator[Problem]:
-    """That the comment names another client than on every side that has the file; nothing where one has the same.
+    """Report a header that names a different client than on every base side that has the file.
 
-    `lock_file` is as it is judged. `given` is the client that the operator named; then the comment decides nothing.
+    `override` is the `--client` value, which takes precedence over the header.
     """
-    had = [side for side in sides if side.lock_file is not None or side.client is not None]
-    now = client_named_in(lock_file.data)
-    if not had or any(side.client is now for side in had):
+    existing = [side for side in sides if side.lock_file is not None or side.client is not None]
+    current = client_named_in(lock_file.data)
+    if not existing or any(side.client is current for side in existing):
         return
-    side = next((base_side for base_side in had if base_side.client is not None), had[0])
+    side = next((base_side for base_side in existing if base_side.client is not None), existing[0])
     rules = f"{CLIENT_NAMES[lock_file.client]}'s rules"
-    by = f"{rules}, as --client says" if given else rules if side.client is None else f"{rules}, as at {side.name}"
+    applied = f"{rules}, as --client says" if given else rules if side.client is None else f"{rules}, as at {side.name}"
     other = lock_file.client.other
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
         severity=Severity.NOTE if given else Severity.WARNING,
-        message=f"the comment at the top names {_named(now)} and named {_named(side.client)} at {side.name}: the file"
-        f" is judged by {by}",
+        message=f"the comment at the top names {_named(current)} and named {_named(side.client)} at {side.name}: the file"
+        f" is judged by {applied}",
         hint=Hint(
             "it says whose rules judge signatures and what entries of registry.terraform.io/hashicorp stand for; where"
             f" {CLIENT_NAMES[other]} installs from now on, check with “--client {other}” as well",

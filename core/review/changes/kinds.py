@@ -1,4 +1,4 @@
-"""The classes that a change of an entry can fall into, and what is known when it is put into them."""
+"""Types for classifying changes to a lock file entry."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from lockwarden.core.values.severity import Severity
 
 
 class ChangeKind(LabelledEnum):
-    """The classes of changes, by weight."""
+    """Kinds of change, most significant first."""
 
     HASHES_SWAPPED = "hashes swapped", "hashes swapped"
     PROTECTION_REMOVED = "protection removed", "protection removed"
@@ -36,12 +36,11 @@ class ChangeKind(LabelledEnum):
 
     @property
     def weight(self) -> int:
-        """Its place, from 0, the heaviest."""
+        """Sort position. 0 is the most significant."""
         return list(ChangeKind).index(self)
 
     @property
     def code(self) -> ProblemCode:
-        """The problem code for this kind of change."""
         return _CODES[self]
 
 
@@ -62,7 +61,7 @@ _CODES: Final = {
 
 
 class Change(Struct, frozen=True, kw_only=True):
-    """One thing that a change of an entry does."""
+    """One classified change to an entry."""
 
     kind: ChangeKind
     severity: Severity
@@ -71,24 +70,22 @@ class Change(Struct, frozen=True, kw_only=True):
 
     @property
     def order(self) -> tuple[int, int]:
-        """By the weight of its class, and within one class by what objects."""
         return (self.kind.weight, list(Severity).index(self.severity))
 
     @property
     def problem(self) -> Problem:
-        """The change as a problem of the entry."""
         return Problem(code=self.kind.code, severity=self.severity, message=self.message, hint=self.hint)
 
 
 class ChangeContext(Struct, frozen=True, kw_only=True):
-    """What is known beside the change itself."""
+    """The evidence and history used to classify a change."""
 
     side: BaseSide
     evidence: Evidence | None
-    """Of the version that is locked now; None while its audit has not ended."""
+    """Evidence for the current version, or None until its audit finishes."""
     pinned: frozenset[str] = frozenset()
     """Fingerprints that the policy trusts for the provider."""
     before: frozenset[Hash] = frozenset()
-    """What the base's history locked for the version that is locked now."""
+    """Hashes that the base's history locked for the current version."""
     others: Mapping[Hash, LockedElsewhere] = msgspec.field(default_factory=dict)
-    """The hashes that went and that the base's history had for another version before."""
+    """Removed hashes that the base's history had locked for a different version."""

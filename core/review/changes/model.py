@@ -1,4 +1,4 @@
-"""What a lock file changes against an earlier state of it, entry by entry; what that means is in `change_kinds`."""
+"""Entry-level diff between a lock file and its base. `rules` classifies the changes."""
 
 from __future__ import annotations
 
@@ -16,14 +16,13 @@ from lockwarden.core.values.hashes import Hash
 
 
 class EntryChange(Struct, frozen=True, kw_only=True):
-    """One provider's entry before and after. At least one of the two is there, and they differ."""
+    """A provider's entry before and after a change. At least one exists, and they differ."""
 
     before: LockedProvider | None
     after: LockedProvider | None
 
     @property
     def address(self) -> ProviderAddress:
-        """Which provider."""
         return self._any.address
 
     @property
@@ -34,32 +33,30 @@ class EntryChange(Struct, frozen=True, kw_only=True):
 
     @property
     def same_version(self) -> bool:
-        """Whether the entry was and is there, for the same version."""
+        """Whether both entries exist and lock the same version."""
         return self.before is not None and self.after is not None and self.before.version == self.after.version
 
     @property
     def same_packages(self) -> bool:
-        """Whether it was and is the same version at the same registry."""
+        """Whether both entries lock the same version from the same registry."""
         return self.same_version and self.before is not None and self.before.address == self.address
 
     @property
     def added(self) -> frozenset[Hash]:
-        """Hashes that came in."""
         return _hashes(self.after) - _hashes(self.before)
 
     @property
     def removed(self) -> frozenset[Hash]:
-        """Hashes that went."""
         return _hashes(self.before) - _hashes(self.after)
 
     @classmethod
     def between(cls, before: LockedProvider | None, after: LockedProvider | None) -> Self | None:
-        """The change, or None when version, constraints and set of hashes are the same."""
+        """Return the change, or None if the version, constraints and hashes are equal."""
         if before is None and after is None:
             return None
         if before is not None and after is not None:
-            same = (before.version, before.constraints, before.hash_set)
-            if same == (after.version, after.constraints, after.hash_set):
+            old_state = (before.version, before.constraints, before.hash_set)
+            if old_state == (after.version, after.constraints, after.hash_set):
                 return None
         return cls(before=before, after=after)
 
@@ -69,41 +66,39 @@ def _hashes(entry: LockedProvider | None) -> frozenset[Hash]:
 
 
 class BaseSide(Struct, frozen=True, kw_only=True):
-    """An earlier state that a lock file is reviewed against. A merge in progress has two of them."""
+    """The lock file at a base revision. A merge in progress has two sides."""
 
     name: str
-    """The revision as the operator wrote it, or the label of a merge's side."""
+    """The revision as the user typed it, or the label of a merge side."""
     commit: str
     """The full commit ID."""
     ref: str = ""
-    """The revision in full, such as `refs/remotes/origin/main`; empty where it was named by an ID."""
+    """The full ref name, such as `refs/remotes/origin/main`. Empty if the user gave a commit ID."""
     lock_file: LockFile | None
-    """None when the lock file was not there, or could not be read."""
+    """None if the lock file is missing or unreadable."""
     unreadable: str = ""
-    """Why it could not be read, so that nothing can be compared with it; empty when it could, or was not there."""
+    """The read error, if any. An unreadable side cannot be compared."""
     client: Client | None = None
-    """The client that the comment at the file's top named there; None when there was none, or it named nobody."""
+    """The client named in the file header, if any."""
     elsewhere: bool = False
-    """It lay in another repository there, which the change takes away: what it was is part of no base."""
+    """Whether the file was in a nested repository that the change removes, so that no base has its content."""
     moved: Mapping[ProviderAddress, LockedProvider] = msgspec.field(default_factory=dict)
-    """By their addresses now, the entries of providers that have moved to another default registry since."""
+    """Entries that have since moved to the other default registry, keyed by their new address."""
     renamed_from: str = ""
-    """The path that the lock file had there, when it was another one."""
+    """The lock file's path at the base, if it was renamed."""
     audits: tuple[Audit, ...] = ()
-    """Of the versions that the lock file had there and no longer has: documents and signatures only, no packages."""
+    """Audits of the versions that are no longer locked. Metadata and signatures only."""
 
     def entry(self, address: ProviderAddress) -> LockedProvider | None:
-        """The entry of a provider there, or None."""
         return None if self.lock_file is None else self.lock_file.provider(address)
 
     def before(self, address: ProviderAddress) -> LockedProvider | None:
-        """The entry that a provider had there, also one at the registry from which it moved; or None."""
+        """Return the provider's entry at the base, following a registry move."""
         return self.moved.get(address) or self.entry(address)
 
     def audit(self, entry: LockedProvider) -> Audit | None:
-        """The audit of the version that was locked there, when there is one."""
-        found = (audit for audit in self.audits if (audit.address, audit.version) == (entry.address, entry.version))
-        return next(found, None)
+        matches = (audit for audit in self.audits if (audit.address, audit.version) == (entry.address, entry.version))
+        return next(matches, None)
 
 
 class SideChange(Struct, frozen=True, kw_only=True):
@@ -116,25 +111,25 @@ class SideChange(Struct, frozen=True, kw_only=True):
 def changes_of(
     address: ProviderAddress, after: LockedProvider | None, sides: Sequence[BaseSide]
 ) -> tuple[SideChange, ...]:
-    """How an entry differs from every side; empty when it is as on one of them: then a merge brings nothing new."""
-    found = []
+    """Compare an entry with every side. The result is empty if it equals any side, since a merge then adds nothing."""
+    changes = []
     for side in sides:
         change = EntryChange.between(side.entry(address), after)
         if change is None:
             return ()
-        found.append(SideChange(side=side, change=change))
-    return tuple(found)
+        changes.append(SideChange(side=side, change=change))
+    return tuple(changes)
 
 
 def removed_entries(lock_file: LockFile, sides: Sequence[BaseSide]) -> Iterator[LockedProvider]:
-    """Entries that every side that could be read has and the lock file has not, as the first such side has them."""
-    known = comparable(sides)
-    for entry in known[0].lock_file.providers if known and known[0].lock_file is not None else ():
-        gone = lock_file.provider(entry.address) is None
-        if gone and all(side.entry(entry.address) is not None for side in known):
+    """Yield the first readable side's entries that all readable sides have and `lock_file` lacks."""
+    readable = comparable(sides)
+    for entry in readable[0].lock_file.providers if readable and readable[0].lock_file is not None else ():
+        is_removed = lock_file.provider(entry.address) is None
+        if is_removed and all(side.entry(entry.address) is not None for side in readable):
             yield entry
 
 
 def comparable(sides: Iterable[BaseSide]) -> tuple[BaseSide, ...]:
-    """The sides whose lock file could be read, or was not there."""
+    """Return the sides whose lock file is readable or absent."""
     return tuple(side for side in sides if not side.unreadable)

@@ -1,4 +1,4 @@
-"""What a change of an entry takes away: hashes of a scheme, or of a platform, that clients checked packages by."""
+"""Detect changes that remove all hashes of a scheme or platform."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _LOCK: Final = Hint("“lockwarden lock” adds the hashes of the platforms that
 def protection_changes(
     before: LockedProvider, after: LockedProvider, change: EntryChange, context: ChangeContext
 ) -> Iterator[Change]:
-    """What the entry lost that packages were checked by, the entry's all first, then a scheme, then platforms."""
+    """Yield losses of all hashes, then of a scheme, then of platforms."""
     if before.protects and not after.protects:
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
@@ -34,14 +34,14 @@ def protection_changes(
         (ZH, "an OCI mirror cannot serve it, and no signed list names what is left"),
     ):
         if _of_scheme(before, scheme) and not _of_scheme(after, scheme):
-            worthless = any(hash_.scheme == scheme for hash_ in after.hash_set)
-            # Other packages are often locked anew from another source; a policy can require their schemes.
-            fewer = not change.same_packages and not worthless
+            only_malformed = any(hash_.scheme == scheme for hash_ in after.hash_set)
+            # New packages are often locked from a different source. A policy can require specific schemes.
+            relocked = not change.same_packages and not only_malformed
             yield Change(
                 kind=ChangeKind.PROTECTION_REMOVED,
-                severity=Severity.WARNING if fewer else Severity.ERROR,
+                severity=Severity.WARNING if relocked else Severity.ERROR,
                 message=f"the last {scheme} hash of {after.address} "
-                + ("that could match is gone" if worthless else f"is gone: {consequence}"),
+                + ("that could match is gone" if only_malformed else f"is gone: {consequence}"),
                 hint=_LOCK,
             )
     lost, lost_h1 = (_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
@@ -49,12 +49,14 @@ def protection_changes(
         yield _fewer(f"no hash known to be of {_listed(lost)} is left, where there was one")
     if lost_h1 - lost and _of_scheme(after, H1):
         yield _fewer(f"no h1 known to be of {_listed(lost_h1 - lost)} is left, where there was one")
-    was, now = len(_of_scheme(before, H1)), len(_of_scheme(after, H1))
-    packages, left = len(_of_scheme(before, ZH)), len(_of_scheme(after, ZH))
-    # The `zh` are those of a list of all packages: where as many of them went, the release has fewer platforms.
-    smaller = left > 0 and was - now <= packages - left
-    if not change.same_packages and 0 < now < was and not smaller:
-        yield _fewer(f"{was} h1 hashes were locked and {now} {'are' if now > 1 else 'is'}: fewer platforms have one")
+    old_h1, new_h1 = len(_of_scheme(before, H1)), len(_of_scheme(after, H1))
+    old_zh, new_zh = len(_of_scheme(before, ZH)), len(_of_scheme(after, ZH))
+    # The zh hashes cover all packages. If they dropped by as much, the release simply has fewer platforms.
+    release_shrank = new_zh > 0 and old_h1 - new_h1 <= old_zh - new_zh
+    if not change.same_packages and 0 < new_h1 < old_h1 and not release_shrank:
+        yield _fewer(
+            f"{old_h1} h1 hashes were locked and {new_h1} {'are' if new_h1 > 1 else 'is'}: fewer platforms have one"
+        )
 
 
 def _listed(platforms: Iterable[Platform]) -> str:
@@ -78,12 +80,12 @@ def _of_scheme(entry: LockedProvider, scheme: str) -> frozenset[Hash]:
 
 
 def _lost_platforms(change: EntryChange, evidence: Evidence | None, schemes: Collection[str]) -> frozenset[Platform]:
-    """Platforms that a hash which went is known to be of, and no hash of the schemes that is locked now."""
+    """Return the platforms that had a confirmed hash of `schemes` and no longer have one."""
     if evidence is None or change.after is None:
         return frozenset()
 
-    def known(hashes: Iterable[Hash]) -> frozenset[Platform]:
-        right = (hash_ for hash_ in hashes if hash_.scheme in schemes and evidence.confirms(hash_))
-        return frozenset(platform for hash_ in right for platform in evidence.platforms_of(hash_))
+    def collect_platforms(hashes: Iterable[Hash]) -> frozenset[Platform]:
+        confirmed = (hash_ for hash_ in hashes if hash_.scheme in schemes and evidence.confirms(hash_))
+        return frozenset(platform for hash_ in confirmed for platform in evidence.platforms_of(hash_))
 
-    return known(change.removed) - known(change.after.hash_set)
+    return collect_platforms(change.removed) - collect_platforms(change.after.hash_set)

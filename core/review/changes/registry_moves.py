@@ -1,4 +1,4 @@
-"""Providers that are locked from the other client's default registry now, as after a change of clients."""
+"""Detect providers that moved between the Terraform and OpenTofu default registries."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from lockwarden.core.values.severity import Severity
 
 
 def twins(address: ProviderAddress) -> Iterator[ProviderAddress]:
-    """The same provider at the other default registries; nothing for one of another registry."""
+    """Yield the provider's address at the other default registry, if it is at a default registry."""
     others = DEFAULT_REGISTRIES - {address.hostname.ascii}
     if len(others) < len(DEFAULT_REGISTRIES):
         for host in sorted(others):
@@ -22,25 +22,24 @@ def twins(address: ProviderAddress) -> Iterator[ProviderAddress]:
 
 
 def moves(before: LockFile, after: LockFile) -> Mapping[ProviderAddress, LockedProvider]:
-    """By its address now, the entry that each provider had which moved from one default registry to the other.
+    """Map each moved provider's new address to its old entry.
 
-    The two registries have packages and keys of their own, so that nothing of the old entry speaks for the new one.
+    Each registry has its own packages and keys, so the old entry is no evidence for the new one.
     """
-    found = {}
+    moved = {}
     for entry in before.providers:
         if after.provider(entry.address) is None:
-            for twin in twins(entry.address):
-                if after.provider(twin) is not None and before.provider(twin) is None:
-                    found[twin] = entry
-    return found
+            for new_address in twins(entry.address):
+                if after.provider(new_address) is not None and before.provider(new_address) is None:
+                    moved[new_address] = entry
+    return moved
 
 
 def moved_problems(entry: LockedProvider) -> Iterator[Problem]:
-    """Of an entry that OpenTofu adds when it reads the file, and of the one that it is made of.
+    """Report the entries that OpenTofu migrates when it reads the lock file.
 
-    The one has no hash, so that nothing protects what is installed for it. The other changes nothing about what is
-    installed, and ends an `init` that may not write. Rules: OpenTofu since 1.10, `internal/depsfile/locks.go` and
-    `internal/command/init.go`.
+    The derived entry has no hashes, so it accepts any package. The original entry makes `init -lockfile=readonly` fail.
+    See `internal/depsfile/locks.go` and `internal/command/init.go` in OpenTofu 1.10 and later.
     """
     if entry.moved_from is not None:
         yield Problem(

@@ -1,4 +1,4 @@
-"""What a change of an entry means, the loudest first: which classes it falls into, and which of them object."""
+"""Classify a change to a lock file entry and assign severities."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ from lockwarden.core.values.severity import Severity
 
 
 def kinds_of(change: EntryChange, context: ChangeContext) -> tuple[Change, ...]:
-    """Everything that the change does, the heaviest class first, and within it what objects first."""
-    return tuple(sorted(_kinds(change, context), key=lambda each: each.order))
+    """Return every classification of the change, most significant first."""
+    return tuple(sorted(_kinds(change, context), key=lambda item: item.order))
 
 
 def _kinds(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
@@ -47,60 +47,60 @@ def _kinds(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
 
 def _constraints(before: LockedProvider, after: LockedProvider) -> Iterator[Change]:
     if before.constraints != after.constraints:
-        was, now = before.constraints or "none", after.constraints or "none"
+        old, new = before.constraints or "none", after.constraints or "none"
         yield Change(
             kind=ChangeKind.CONSTRAINTS_CHANGED,
             severity=Severity.NOTE,
-            message=f"the constraints were {was} and are {now}",
+            message=f"the constraints were {old} and are {new}",
         )
 
 
 def _new_provider(address: ProviderAddress, context: ChangeContext) -> Iterator[Change]:
     side = context.side
-    known = [entry.address for entry in side.lock_file.providers] if side.lock_file is not None else []
-    where = "is not in the lock file" if side.lock_file is not None else "is new, as is the lock file: there is none"
+    existing = [entry.address for entry in side.lock_file.providers] if side.lock_file is not None else []
+    detail = "is not in the lock file" if side.lock_file is not None else "is new, as is the lock file: there is none"
     yield Change(
         kind=ChangeKind.NEW_PROVIDER,
         severity=Severity.NOTE,
-        message=f"{address} {where} at {side.name}",
+        message=f"{address} {detail} at {side.name}",
         hint="check that the configuration needs it, and that its address is the one that was meant",
     )
-    for near in near_names(address, known):
+    for lookalike in near_names(address, existing):
         yield Change(
             kind=ChangeKind.NEAR_NAME,
             severity=Severity.WARNING,
-            message=f"the {near.part} {_spelt(near, address)} of the new provider {address} looks like {near.known}",
+            message=f"the {lookalike.part} {_spelt(lookalike, address)} of the new provider {address} looks like {lookalike.known}",
             hint="read it letter by letter; whoever made the change may have meant the other one, or hope that you do",
         )
 
 
 def _moved(before: LockedProvider, after: LockedProvider, context: ChangeContext) -> Iterator[Change]:
     side = context.side
-    same = before.version == after.version
+    same_version = before.version == after.version
     yield Change(
         kind=ChangeKind.REGISTRY_MOVED,
         severity=Severity.NOTE,
         message=f"{before.address} at {side.name} moved to {after.address}"
-        + (f", at version {after.version}" if same else ""),
+        + (f", at version {after.version}" if same_version else ""),
         hint="each registry has packages and keys of its own: nothing of the old entry speaks for the new hashes",
     )
     yield from protection_changes(before, after, EntryChange(before=before, after=after), context)
-    if not same:
+    if not same_version:
         yield _version(before, after, side)
     yield from _constraints(before, after)
 
 
 def _spelt(near: NearName, address: ProviderAddress) -> str:
-    """The name with all that tells it from a look-alike: its ASCII form, and which of its letters are foreign."""
+    """Format a name with its Punycode form and its non-ASCII letters spelled out."""
     ascii_form = [address.hostname.ascii] if near.part == "host" and address.hostname.international else []
     notes = [*ascii_form, *foreign_letters(near.name)]
     return f"{near.name} ({'; '.join(notes)})" if notes else near.name
 
 
 def _swapped(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
-    """Hashes of one scheme that came for others of the same version, unless all of them are known to be right.
+    """Report hashes replaced without a version change, unless both old and new are confirmed.
 
-    What never protected anything can go without a word; what comes need not be able to match to displace what did.
+    Removing an unusable hash is harmless, but an unusable hash can replace a valid one.
     """
     if not change.same_version:
         return
@@ -110,26 +110,27 @@ def _swapped(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
         if not added or not removed or _all_confirmed((*added, *removed), context.evidence):
             continue
         others = {hash_: context.others[hash_] for hash_ in removed if hash_ in context.others}
-        # An entry that had another version's hashes is mended by just such a swap, which brings in as much as a bump.
-        mended = len(others) == len(removed) and is_alarm(context.others)
-        known = "; nothing confirms those that went" if _all_confirmed(added, context.evidence) and not mended else ""
-        if mended:
-            known = f"; those that went belong to {' and to '.join(dict.fromkeys(map(_told, others.values())))}"
-        # Lock files are made now on one platform, now on another: what came back was accepted once.
-        again = context.before.issuperset(added)
-        if again:
-            known += f"; what came was locked for {_version_of(change)} before, in the history of {context.side.name}"
+        # Replacing another version's hashes repairs the entry, and is no riskier than an upgrade.
+        is_repair = len(others) == len(removed) and is_alarm(context.others)
+        detail = (
+            "; nothing confirms those that went" if _all_confirmed(added, context.evidence) and not is_repair else ""
+        )
+        if is_repair:
+            detail = f"; those that went belong to {' and to '.join(dict.fromkeys(map(_told, others.values())))}"
+        # Regenerating on different platforms alternates between hashes that were already accepted.
+        is_restored = context.before.issuperset(added)
+        if is_restored:
+            detail += f"; what came was locked for {_version_of(change)} before, in the history of {context.side.name}"
         yield Change(
             kind=ChangeKind.HASHES_SWAPPED,
-            severity=Severity.WARNING if again or mended else Severity.ERROR,
+            severity=Severity.WARNING if is_restored or is_repair else Severity.ERROR,
             message=f"version {_version_of(change)} stays and {scheme} hashes are swapped: {len(removed)} went, such as"
-            f" {removed[0]}, and {len(added)} came, such as {added[0]}{known}",
-            hint=_about_a_swap(scheme, mended=mended, again=again),
+            f" {removed[0]}, and {len(added)} came, such as {added[0]}{detail}",
+            hint=_about_a_swap(scheme, mended=is_repair, again=is_restored),
         )
 
 
 def _about_a_swap(scheme: str, *, mended: bool, again: bool) -> str:
-    """What to do about hashes that were swapped, by what is known of them."""
     if mended:
         return "taking them out mends the entry; whether what came in is right, its verdicts say"
     if again and scheme == H1:
@@ -161,7 +162,7 @@ def _version(before: LockedProvider, after: LockedProvider, side: BaseSide) -> C
             message=f"the version goes down from {before.version} at {side.name} to {after.version}",
             hint="an older version may have faults that a later one mended; ask why",
         )
-    # Versions that differ in their metadata alone have no order.
+    # Versions that differ only in build metadata are unordered.
     verb = "goes up" if before.version < after.version else "changes"
     return Change(
         kind=ChangeKind.UPGRADE,
@@ -174,7 +175,7 @@ def _signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]
     earlier = context.side.audit(before)
     if earlier is None or context.evidence is None:
         return
-    # As the sources tell it today: what an earlier version was signed with when it was locked is not recorded.
+    # Uses the signatures served today. The signer at the time of locking is not recorded.
     signers = signer_change(earlier, context.evidence.before_policy)
     if signers is None:
         return
@@ -187,14 +188,14 @@ def _signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]
             hint="ask the provider's maintainers; a registry can drop a signature without a word",
         )
         return
-    # Where the policy names keys, another one is its alarm, document by document.
-    known = bool(context.pinned)
+    # With pinned keys, the policy already reports any unexpected signer.
+    is_pinned = bool(context.pinned)
     yield Change(
         kind=ChangeKind.NEW_SIGNER,
-        severity=Severity.NOTE if known else Severity.WARNING,
+        severity=Severity.NOTE if is_pinned else Severity.WARNING,
         message=f"{before.version} is signed by {_ids(signers.was)}, and the version that comes in by"
         f" {_ids(signers.now)}",
-        hint="" if known else "compare the fingerprints with what the provider's maintainers say",
+        hint="" if is_pinned else "compare the fingerprints with what the provider's maintainers say",
     )
 
 
@@ -203,7 +204,7 @@ def _ids(fingerprints: Iterable[str]) -> str:
 
 
 def _more_or_fewer(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
-    """Hashes that only came or only went, at the same version."""
+    """Report hashes added or removed without a version change or swap."""
     if change.added:
         count = f"{len(change.added)} {'hashes' if len(change.added) > 1 else 'hash'}"
         platforms = _platforms(change.added, context.evidence)
@@ -225,28 +226,28 @@ def _platforms(hashes: Iterable[Hash], evidence: Evidence | None) -> tuple[str, 
 
 
 class SignerChange(Struct, frozen=True, kw_only=True):
-    """The keys that signed the earlier version, and those that signed the later one instead."""
+    """The signing keys of the old and new versions."""
 
     was: frozenset[str]
     """Primary fingerprints. Never empty."""
     now: frozenset[str]
-    """Of the keys behind documents that none of the earlier ones signed; empty when no signature counts at all."""
+    """Signers of documents that no old key signed. Empty if no signature is accepted."""
 
 
 def signer_change(earlier: Audit, later: Audit) -> SignerChange | None:
-    """How the signers changed; None when they did not, when there were none, or when the later ones are not known.
+    """Return the change of signers, or None if they are equal, the old version is unsigned or the new is unknown.
 
-    Only signatures that count are looked at, and only what the origin registry shows today.
+    Considers only accepted signatures that the origin registry currently serves.
     """
-    was = frozenset(signer for signers in _documents(earlier).values() for signer in signers)
+    old_signers = frozenset(signer for signers in _documents(earlier).values() for signer in signers)
     origin = later.origin
-    if not was or origin is None or not documents_read(origin):
+    if not old_signers or origin is None or not documents_read(origin):
         return None
     documents = _documents(later)
     if not documents:
-        return SignerChange(was=was, now=frozenset())
-    others = frozenset(signer for signers in documents.values() if not signers & was for signer in signers)
-    return SignerChange(was=was, now=others) if others else None
+        return SignerChange(was=old_signers, now=frozenset())
+    new_signers = frozenset(signer for signers in documents.values() if not signers & old_signers for signer in signers)
+    return SignerChange(was=old_signers, now=new_signers) if new_signers else None
 
 
 def _documents(audit: Audit) -> dict[str, frozenset[str]]:

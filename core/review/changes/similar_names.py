@@ -1,6 +1,6 @@
-"""Names that look like other names: a host or namespace that a hasty reader takes for one that is known.
+"""Detect hosts and namespaces that resemble known ones (typosquatting).
 
-A near name proves nothing; it asks for a second look. Only names that come in new are held against known ones.
+A resemblance only warrants a closer look. Only newly added providers are checked.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 KNOWN_NAMESPACES: Final = frozenset({"hashicorp", "opentofu"})
-"""Namespaces that everyone knows, whatever else the lock file holds."""
+"""Always compared, in addition to the lock file's namespaces."""
 
 _SHORTEST: Final = 5
-"""Characters of a name from which one letter more, less or other makes it near; shorter names are near too often."""
+"""Shorter names are one edit apart too often by chance."""
 _LOOK_ALIKES: Final = str.maketrans(
     {
         "0": "o",
@@ -71,33 +71,29 @@ class NearName(Struct, frozen=True):
 
 
 def near_names(address: ProviderAddress, known: Iterable[ProviderAddress]) -> tuple[NearName, ...]:
-    """The parts of a new provider's address that look like known ones and are none of them.
+    """Return the parts of `address` that resemble, but differ from, a known host or namespace.
 
-    `known` are the providers that were there before; the default registries and a few namespaces are always known.
+    The default registries and `KNOWN_NAMESPACES` are always known.
     """
     return tuple(_near(address, tuple(known)))
 
 
 def _near(address: ProviderAddress, known: tuple[ProviderAddress, ...]) -> Iterator[NearName]:
-    hosts = DEFAULT_REGISTRIES | {each.hostname.display for each in known}
-    namespaces = KNOWN_NAMESPACES | {each.namespace for each in known}
+    hosts = DEFAULT_REGISTRIES | {other.hostname.display for other in known}
+    namespaces = KNOWN_NAMESPACES | {other.namespace for other in known}
     for part, name, others in (("host", address.hostname.display, hosts), ("namespace", address.namespace, namespaces)):
-        alike = sorted(each for each in others if looks_like(name, each)) if name not in others else []
-        if alike:
-            yield NearName(part, name, alike[0])
+        matches = sorted(other for other in others if looks_like(name, other)) if name not in others else []
+        if matches:
+            yield NearName(part, name, matches[0])
 
 
 def foreign_letters(name: str) -> tuple[str, ...]:
-    """The letters of a name that are not ASCII, each once, with what it is."""
-    foreign = dict.fromkeys(char for char in name if not char.isascii())
-    return tuple(f"{char} is {unicodedata.name(char, f'U+{ord(char):04X}')}" for char in foreign)
+    letters = dict.fromkeys(char for char in name if not char.isascii())
+    return tuple(f"{char} is {unicodedata.name(char, f'U+{ord(char):04X}')}" for char in letters)
 
 
 def looks_like(name: str, other: str) -> bool:
-    """Whether two different names are easily taken for each other: look-alike letters, or one slip of the fingers.
-
-    A host with another port looks like the host.
-    """
+    """Return whether two names differ only by homoglyphs, one typo or a port."""
     if name == other:
         return False
     if _skeleton(name) == _skeleton(other):
@@ -106,14 +102,14 @@ def looks_like(name: str, other: str) -> bool:
 
 
 def _where_they_differ(name: str, other: str) -> tuple[str, str]:
-    """The one part between dashes that differs, or both names whole: team-a and team-b are told apart at a glance."""
+    """Return the only dash-separated part that differs, or both names. This keeps team-a and team-b distinct."""
     parts = list(zip(name.split("-"), other.split("-"), strict=False))
     differing = [pair for pair in parts if pair[0] != pair[1]]
     return differing[0] if name.count("-") == other.count("-") and len(differing) == 1 else (name, other)
 
 
 def _skeleton(name: str) -> str:
-    """The name with letters that look alike made equal, and without a port and what separates its parts."""
+    """Normalise homoglyphs and strip the port and separators."""
     decomposed = unicodedata.normalize("NFKD", name.partition(":")[0])
     bare = "".join(char for char in decomposed if not unicodedata.combining(char))
     text = bare.casefold().translate(_LOOK_ALIKES)
@@ -123,14 +119,14 @@ def _skeleton(name: str) -> str:
 
 
 def _one_slip(name: str, other: str) -> bool:
-    """Whether one letter more, less or other, or two letters swapped, make one name the other.
+    """Return whether the names differ by one insertion, deletion, substitution or transposition.
 
-    Another digit is no slip: names are numbered.
+    A substituted digit is ignored, because names are often numbered.
     """
     short, long = sorted((name, other), key=len)
     if len(short) < _SHORTEST:
         return False
-    start = next((at for at, (a, b) in enumerate(zip(short, long, strict=False)) if a != b), len(short))
+    start = next((index for index, (a, b) in enumerate(zip(short, long, strict=False)) if a != b), len(short))
     if len(short) != len(long):
         return short[start:] == long[start + 1 :]
     if short[start].isdigit() and long[start].isdigit():

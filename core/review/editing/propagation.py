@@ -1,7 +1,6 @@
-"""Decisions that follow: what is decided of an entry in one lock file is decided in all that hold the same. Pure.
+"""Propagate a decision to other lock files with the same provider, version and hashes.
 
-The same entry is the same provider with the same version and the same set of hashes. A decision follows only where the
-hash has the same verdict, since it was made by that: another file may be held against another policy.
+The hash must also have the same verdict there, because another file may have a different policy.
 """
 
 from __future__ import annotations
@@ -17,17 +16,16 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 
 _Changed = Mapping[HashKey, Decision | None]
-"""What a step decides; None where it takes a decision back."""
+"""None marks a reverted decision."""
 
 
 class Step(Struct, frozen=True, kw_only=True):
-    """What a person decided in one file, by provider."""
+    """The decisions that changed in one file, by provider."""
 
     decided: tuple[tuple[ProviderReview, _Changed], ...]
 
 
 def step_of(before: Review, after: Review) -> Step:
-    """The step between two moments of one file."""
     by_address: defaultdict[str, dict[HashKey, Decision | None]] = defaultdict(dict)
     for key, decision in _changed(before.decisions, after.decisions).items():
         by_address[key.address][key] = decision
@@ -36,18 +34,18 @@ def step_of(before: Review, after: Review) -> Step:
 
 
 def followed(step: Step, other: Review) -> Decisions | None:
-    """The decisions of another file once it follows a step; None when it has nothing to follow."""
-    wanted = _within(step, other)
-    made = other.decisions
-    if all(made.of(key) == decision for key, decision in wanted.items()):
+    """Return the decisions of `other` after applying the step, or None if nothing changes."""
+    updates = _within(step, other)
+    decisions = other.decisions
+    if all(decisions.of(key) == decision for key, decision in updates.items()):
         return None
-    # Where the file has taken or undone just this step, its history says so, too.
-    for candidate in (made.undo(), made.redo()):
-        if wanted == _changed(made, candidate):
+    # If the step equals this file's own undo or redo, use that to keep the histories aligned.
+    for candidate in (decisions.undo(), decisions.redo()):
+        if updates == _changed(decisions, candidate):
             return candidate
-    kept = {key: decision for key, decision in made.made.items() if key not in wanted}
-    added = {key: decision for key, decision in wanted.items() if decision is not None}
-    return Decisions(MappingProxyType({**kept, **added}), (*made.past, made.made), ())
+    unchanged = {key: decision for key, decision in decisions.made.items() if key not in updates}
+    added = {key: decision for key, decision in updates.items() if decision is not None}
+    return Decisions(MappingProxyType({**unchanged, **added}), (*decisions.past, decisions.made), ())
 
 
 def _changed(before: Decisions, after: Decisions) -> _Changed:
@@ -56,34 +54,35 @@ def _changed(before: Decisions, after: Decisions) -> _Changed:
 
 
 def _within(step: Step, other: Review) -> _Changed:
-    """What of a step concerns the other file."""
     return {
         key: decision
         for provider, changed in step.decided
-        if (same := _same(provider, other)) is not None
+        if (counterpart := _same(provider, other)) is not None
         for key, decision in changed.items()
-        if decision is None or _alike(provider, same, key)
+        if decision is None or _alike(provider, counterpart, key)
     }
 
 
 def _same(provider: ProviderReview, other: Review) -> ProviderReview | None:
     entry = provider.entry
-    for each in other.providers:
-        if each is provider:
-            return each
-        if each.address == entry.address:
-            same = each.entry.version == entry.version and each.entry.hash_set == entry.hash_set
-            return each if same else None
+    for candidate in other.providers:
+        if candidate is provider:
+            return candidate
+        if candidate.address == entry.address:
+            is_identical = candidate.entry.version == entry.version and candidate.entry.hash_set == entry.hash_set
+            return candidate if is_identical else None
     return None
 
 
 def _alike(provider: ProviderReview, same: ProviderReview, key: HashKey) -> bool:
-    """Whether the hash stands there as it stands here, so that a person would have decided by the same."""
+    """Return whether the user would have seen the same status for the hash in both files."""
     if provider is same:
         return True
-    here, there = (next((row for row in each.rows if row.hash.text == key.hash), None) for each in (provider, same))
-    if here is None or there is None or (same.alarmed and not provider.alarmed):
+    source_row, target_row = (
+        next((row for row in review.rows if row.hash.text == key.hash), None) for review in (provider, same)
+    )
+    if source_row is None or target_row is None or (same.alarmed and not provider.alarmed):
         return False
-    if not there.locked and there.violates_policy and here.restriction != there.restriction:
+    if not target_row.locked and target_row.violates_policy and source_row.restriction != target_row.restriction:
         return False
-    return (here.verdict, here.objects) == (there.verdict, there.objects)
+    return (source_row.verdict, source_row.objects) == (target_row.verdict, target_row.objects)

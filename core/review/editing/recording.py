@@ -1,4 +1,4 @@
-"""Which hashes a record may accept, and the record of it. Pure."""
+"""Select the hashes that can be approved, and build the approval record."""
 
 from __future__ import annotations
 
@@ -20,10 +20,9 @@ from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 
 
 def recordable(review: Review, provider: ProviderReview, keys: Sequence[HashKey]) -> tuple[HashRow, ...]:
-    """The rows of these that a record could accept: unexplained or wrongly unsigned ones, and additions.
+    """Return the rows that are unexplained, lack a required signature, or are being added.
 
-    A record never helps a disowned hash, and of an unchecked one nobody can say yet what is accepted. Of a provider
-    whose signing key has changed, a record accepts one hash at a time.
+    Disowned and unchecked hashes cannot be approved. If the signing key changed, only a single hash can be.
     """
     if provider.audit is None or (len(keys) > 1 and provider.alarmed):
         return ()
@@ -43,19 +42,19 @@ def _is_confirmed(row: HashRow) -> bool:
 
 
 def _unsigned(review: Review, provider: ProviderReview, audit: Audit) -> frozenset[Hash]:
-    """Confirmed hashes without a signature, where the policy requires one: elsewhere nobody misses it."""
-    standards = review.standards
-    found: set[Hash] = set()
-    requirements = standards.policy.requirements_for(provider.address)
+    """Return the confirmed hashes that lack a signature required by the policy."""
+    context = review.standards
+    unsigned: set[Hash] = set()
+    requirements = context.policy.requirements_for(provider.address)
     schemes = frozenset(scheme for requirement in requirements for scheme in requirement.signatures) & DOCUMENT_SCHEMES
     if not schemes and not any(requirement.signed for requirement in requirements):
         return frozenset()
-    evidence = evidence_under(standards.applied_policy(audit), review.platforms)
+    evidence = evidence_under(context.applied_policy(audit), review.platforms)
     if any(requirement.signed for requirement in requirements):
-        found.update(unsigned_hashes(provider.entry, evidence))
+        unsigned.update(unsigned_hashes(provider.entry, evidence))
     for scheme in schemes:
-        found.update(without_signature(provider.entry, evidence, scheme, no_record)[0])
-    return frozenset(found)
+        unsigned.update(without_signature(provider.entry, evidence, scheme, no_record)[0])
+    return frozenset(unsigned)
 
 
 def approval_of(
@@ -68,14 +67,13 @@ def approval_of(
     at: datetime,
     until: date | None,
 ) -> Approval:
-    """The record of what a person accepts, with the keys whose signature counts today.
-
-    Where all hashes are known to be of one platform, it says so. It proves nothing about `by`.
-    """
+    """Build an approval with the current signers, and the platform if all hashes share one. `by` is not verified."""
     dispositions = {} if provider.audit is None else review.standards.applied_policy(provider.audit).audit.dispositions
-    signers = {each for known in dispositions.values() for each in known.signed_by_fingerprints}
+    signers = {
+        fingerprint for disposition in dispositions.values() for fingerprint in disposition.signed_by_fingerprints
+    }
     platforms = {platform for row in rows for platform in row.platforms}
-    of_one = len(platforms) == 1 and all(row.platforms for row in rows)
+    single_platform = len(platforms) == 1 and all(row.platforms for row in rows)
     return Approval(
         path="",
         line=0,
@@ -88,5 +86,5 @@ def approval_of(
         at=at,
         reason=reason,
         until=until,
-        platform=platforms.pop() if of_one else None,
+        platform=platforms.pop() if single_platform else None,
     )

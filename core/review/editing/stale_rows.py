@@ -1,4 +1,4 @@
-"""Which row a key means, and whether it stands as a person has seen it, so that nothing unseen is decided of. Pure."""
+"""Look up rows and detect those that changed since they were displayed, so that the user never decides blind."""
 
 from __future__ import annotations
 
@@ -11,19 +11,18 @@ from lockwarden.core.review.rows import HashRow
 
 
 def keys_of(provider: ProviderReview, rows: Sequence[HashRow]) -> tuple[HashKey, ...]:
-    """The keys of a provider's rows."""
     return tuple(HashKey.of(provider.address, row.hash) for row in rows)
 
 
 def row_of(provider: ProviderReview, key: HashKey) -> HashRow | None:
-    """The row that a key means, or None when it is of another provider or no longer there."""
+    """Return the provider's row for `key`, or None."""
     if key.address != str(provider.address):
         return None
     return next((row for row in provider.rows if row.hash.text == key.hash), None)
 
 
 def as_seen(seen: Review | None, now: Review, keys: Iterable[HashKey]) -> bool:
-    """Whether all of these hashes stand now as they did in the review that a person had time to see."""
+    """Return whether the hashes still have the status they had in the `displayed` review."""
     if seen is None:
         return False
     before, after = ({str(provider.address): provider for provider in review.providers} for review in (seen, now))
@@ -35,7 +34,7 @@ def _alike(before: ProviderReview | None, after: ProviderReview | None, key: Has
 
 
 def _decided_by(provider: ProviderReview | None, key: HashKey) -> tuple[object, ...] | None:
-    """What a person decides of a hash by; None where there is no such row."""
+    """Return the fields that a decision depends on, or None if the row does not exist."""
     row = None if provider is None else row_of(provider, key)
     if provider is None or row is None:
         return None

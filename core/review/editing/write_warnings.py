@@ -1,7 +1,7 @@
-"""What writing the decisions would cause, said before it is done. Pure.
+"""Warn about the consequences of pending decisions before they are written.
 
-Each changed entry is judged as it would be written, by the same rules as what is locked now; what is worse then is a
-warning. Some of it takes away what packages are checked by: that needs a second, named confirmation.
+Each edited entry is evaluated with the normal rules, and every regression becomes a warning. Removing a provider's
+protection needs a separate confirmation.
 """
 
 from __future__ import annotations
@@ -34,11 +34,11 @@ from lockwarden.core.values.severity import Severity
 _WORKS: Final = frozenset({Installability.WORKS, Installability.NEEDS_WRITING, Installability.ANYTHING})
 _LIKELY: Final = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
 _TOLD_ALREADY: Final = frozenset({ProblemCode.ACCEPTS_ANY_PACKAGE, ProblemCode.CHANGE_PROTECTION_REMOVED})
-"""What an entry without protection has beside the warning that says so."""
+"""Problems that would repeat the NO_PROTECTION warning."""
 
 
 class Consequence(StrEnum):
-    """What a write causes, the worst first."""
+    """Effects of a write, worst first."""
 
     NO_PROTECTION = "no protection"
     ONLY_UNVOUCHED = "only unvouched"
@@ -46,42 +46,38 @@ class Consequence(StrEnum):
     RULE_BROKEN = "rule broken"
     NOT_AUDITED = "not audited"
     SIGNED_OTHERWISE = "signed otherwise"
-    """Nothing bad: the key behind what is added, for the eyes of whoever confirms."""
+    """Informational: shows who signed the added hashes."""
 
 
 class WriteWarning(Struct, frozen=True, kw_only=True):
-    """One thing that writing would cause at one provider."""
-
     consequence: Consequence
     provider: ProviderAddress
     text: str
-    """A sentence without a full stop, to be read behind the provider's name. It may hold text from outside."""
+    """Shown after the provider's name, without a full stop. May contain untrusted text."""
 
     @property
     def strips(self) -> bool:
-        """Whether it takes away what packages are checked by: decisions that do it need a confirmation of its own."""
+        """Whether the write needs a separate confirmation."""
         return self.consequence in {Consequence.NO_PROTECTION, Consequence.ONLY_UNVOUCHED}
 
 
 def write_warnings(review: Review) -> tuple[WriteWarning, ...]:
-    """What writing the decisions would cause, the worst first, each kind in the order of the lock file."""
+    """Return warnings for the pending decisions, by severity and then in file order."""
     changed = (provider for provider in review.providers if review.change(provider) is not None)
     return _sorted(review, ((provider, entry_as_decided(review, provider)) for provider in changed))
 
 
 def warnings_of_going_back(review: Review, entries: Iterable[LockedProvider]) -> tuple[WriteWarning, ...]:
-    """What it would cause to write again what stood there before: entries of the same releases with other hashes.
+    """Return warnings for restoring `entries` when the last write is undone, worst first.
 
-    They are told, the worst first, above the difference that is confirmed, and none of them is asked about once more. A
-    second question is for protection that is there to be lost. Here a person takes back what they alone have put there,
-    nothing was written in between, and the review has judged what comes back: to ask twice would be to cry wolf, and a
-    question that is answered by habit guards nothing where it matters.
+    These need no separate confirmation: the user is reverting their own edit to an already reviewed state, and needless
+    prompts train users to dismiss the important ones.
     """
     before = {(entry.address, entry.version): entry for entry in entries}
-    found = ((provider, before.get((provider.address, provider.entry.version))) for provider in review.providers)
+    pairs = ((provider, before.get((provider.address, provider.entry.version))) for provider in review.providers)
     changed = (
         (provider, entry)
-        for provider, entry in found
+        for provider, entry in pairs
         if entry is not None and entry.hash_set != provider.entry.hash_set
     )
     return _sorted(review, changed)
@@ -89,42 +85,44 @@ def warnings_of_going_back(review: Review, entries: Iterable[LockedProvider]) ->
 
 def _sorted(review: Review, changed: Iterable[tuple[ProviderReview, LockedProvider]]) -> tuple[WriteWarning, ...]:
     order = list(Consequence)
-    found = [
+    warnings = [
         WriteWarning(consequence=consequence, provider=provider.address, text=text)
         for provider, after in changed
         for consequence, text in _of(review, provider, after)
     ]
-    return tuple(sorted(found, key=lambda each: order.index(each.consequence)))
+    return tuple(sorted(warnings, key=lambda warning: order.index(warning.consequence)))
 
 
 def stripped(warnings: tuple[WriteWarning, ...]) -> tuple[ProviderAddress, ...]:
-    """The providers that a write would take the protection of."""
     return tuple(dict.fromkeys(warning.provider for warning in warnings if warning.strips))
 
 
 def _of(review: Review, provider: ProviderReview, after: LockedProvider) -> Iterator[tuple[Consequence, str]]:
-    bare = provider.entry.protects and not after.protects
-    if bare:
+    unprotected = provider.entry.protects and not after.protects
+    if unprotected:
         yield Consequence.NO_PROTECTION, "no usable hash is left, so every client accepts any package for it"
     audit = provider.audit
     if audit is None:
         yield Consequence.NOT_AUDITED, "its audit has not ended, so what this causes is not known"
         return
     change = review.change(provider)
-    for told in signed_additions(provider, change.add if change is not None else ()):
-        yield Consequence.SIGNED_OTHERWISE, told
-    was, now = review.judged(provider, provider.entry), review.judged(provider, after)
-    left = sum(1 for _ in _of_packages(now))
-    if after.protects and left and _vouched(was) and not _vouched(now):
-        yield Consequence.ONLY_UNVOUCHED, f"nobody vouches for what is left ({counted(left, 'hash', 'hashes')})"
+    for message in signed_additions(provider, change.add if change is not None else ()):
+        yield Consequence.SIGNED_OTHERWISE, message
+    old, new = review.judged(provider, provider.entry), review.judged(provider, after)
+    package_hashes = sum(1 for _ in _of_packages(new))
+    if after.protects and package_hashes and _vouched(old) and not _vouched(new):
+        yield (
+            Consequence.ONLY_UNVOUCHED,
+            f"nobody vouches for what is left ({counted(package_hashes, 'hash', 'hashes')})",
+        )
     yield from _failing(matrix_by(review, audit, provider.entry), matrix_by(review, audit, after))
-    for problem in _worse(was, now):
-        if not (bare and problem.code in _TOLD_ALREADY):
+    for problem in _worse(old, new):
+        if not (unprotected and problem.code in _TOLD_ALREADY):
             yield Consequence.RULE_BROKEN, problem.message
 
 
 def _vouched(provider: ProviderReview) -> int:
-    """How many locked hashes of packages somebody vouches for: a source, or a person by a record that counts."""
+    """Count the locked package hashes that are confirmed or approved."""
     return sum(
         row.verdict is Verdict.CONFIRMED or (row.verdict.is_finding and not row.objects)
         for row in _of_packages(provider)
@@ -132,12 +130,12 @@ def _vouched(provider: ProviderReview) -> int:
 
 
 def _of_packages(provider: ProviderReview) -> Iterator[HashRow]:
-    """The locked hashes without those of manifests and the like, which are signed as well and let no package in."""
+    """Yield the locked rows except manifests and similar files, which are signed but match no package."""
     return (row for row in provider.rows if row.locked and row.label != NOT_A_PACKAGE)
 
 
 def _worse(was: ProviderReview, now: ProviderReview) -> Iterator[Problem]:
-    """Errors, and requirements that are open, which the entry has as decided and has not as it is locked."""
+    """Yield the errors and unchecked requirements that the edit introduces."""
     existing = {(problem.code, problem.subject) for problem in was.problems}
     for problem in now.problems:
         blocking = problem.severity is Severity.ERROR or problem.code is ProblemCode.PLATFORM_UNCHECKED
@@ -146,16 +144,16 @@ def _worse(was: ProviderReview, now: ProviderReview) -> Iterator[Problem]:
 
 
 def _failing(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Consequence, str]]:
-    """Where `init` worked, and would not any more; then where it may be so, by what the sources name."""
+    """Yield the platforms on which `init` would certainly, or probably, start to fail."""
     certain: dict[Platform, list[str]] = {}
     likely: dict[Platform, list[str]] = {}
     chains = {verdict.platform: verdict.standing for verdict in after.chain}
-    for was in before.chain:
-        if was.standing in _WORKS and chains[was.platform] is Installability.FAILS:
-            certain[was.platform] = []
-    for place, cell in after.cells.items():
-        # What the methods of a chain come to together counts; each by itself only where that is not known.
-        if chains.get(cell.platform, Installability.OPEN) is Installability.OPEN and _works(before.cells[place]):
+    for old in before.chain:
+        if old.standing in _WORKS and chains[old.platform] is Installability.FAILS:
+            certain[old.platform] = []
+    for key, cell in after.cells.items():
+        # Use individual sources only if the combined result of the installation methods is unknown.
+        if chains.get(cell.platform, Installability.OPEN) is Installability.OPEN and _works(before.cells[key]):
             if cell.standing is Installability.FAILS:
                 certain.setdefault(cell.platform, []).append(cell.source)
             elif cell.standing is Installability.OPEN and cell.expected not in _LIKELY:
@@ -163,8 +161,8 @@ def _failing(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Co
     if certain:
         yield Consequence.INIT_FAILS, f"init would fail on {_places(certain)}, where it works now"
     if likely:
-        told = f"init may fail on {_places(likely)}: nothing that is named there would be locked any more"
-        yield Consequence.INIT_FAILS, told
+        message = f"init may fail on {_places(likely)}: nothing that is named there would be locked any more"
+        yield Consequence.INIT_FAILS, message
 
 
 def _works(cell: Coverage) -> bool:
@@ -172,7 +170,7 @@ def _works(cell: Coverage) -> bool:
 
 
 def _places(found: Mapping[Platform, list[str]]) -> str:
-    """Every platform, with the sources where they are not one chain; platforms with the same sources together."""
+    """Format platforms grouped by their sources. An empty source list means the whole chain."""
     by_sources: dict[tuple[str, ...], list[str]] = {}
     for platform in sorted(found, key=by_popularity):
         by_sources.setdefault(tuple(found[platform]), []).append(str(platform))
@@ -183,36 +181,36 @@ def _places(found: Mapping[Platform, list[str]]) -> str:
 
 
 def signed_additions(provider: ProviderReview, added: Collection[Hash]) -> Iterator[str]:
-    """A sentence a signer, without a full stop. Whether it is the right key, only whoever reads it can tell."""
+    """Yield one message per non-GPG signer of the added hashes, so that the user can check the key."""
     signed: defaultdict[str, list[HashRow]] = defaultdict(list)
     for row in provider.rows:
-        for who in dict.fromkeys(_signers(row)) if row.hash in added else ():
-            signed[who].append(row)
-    for who, rows in signed.items():
-        beyond = sum(row.beyond_the_client for row in rows)
-        alone = f", {beyond} of which no client would record by itself" if beyond else ""
-        yield f"{counted(len(rows), 'hash', 'hashes')} signed by {who}{alone}"
+        for signer in dict.fromkeys(_signers(row)) if row.hash in added else ():
+            signed[signer].append(row)
+    for signer, rows in signed.items():
+        extra = sum(row.beyond_the_client for row in rows)
+        suffix = f", {extra} of which no client would record by itself" if extra else ""
+        yield f"{counted(len(rows), 'hash', 'hashes')} signed by {signer}{suffix}"
 
 
 def _signers(row: HashRow) -> Iterator[str]:
-    for seen in row.observations:
-        if isinstance(seen, OtherSignature) and seen.vouches:
-            signature = seen.signature
+    for observation in row.observations:
+        if isinstance(observation, OtherSignature) and observation.vouches:
+            signature = observation.signature
             yield f"{signature.signer.name} ({signature.scheme}), whom {signature.rule} names"
 
 
 def entry_as_decided(review: Review, provider: ProviderReview) -> LockedProvider:
-    """The entry with the decisions made; the same value where they change nothing. What comes in has no line yet."""
+    """Return the edited entry, or the same object if nothing changes. Added hashes get the entry's line."""
     change = review.change(provider)
     if change is None:
         return provider.entry
-    kept = tuple(hash_ for hash_ in provider.entry.hashes if hash_.hash not in change.drop)
+    retained = tuple(hash_ for hash_ in provider.entry.hashes if hash_.hash not in change.drop)
     added = tuple(LockedHash(hash=hash_, line=provider.entry.line) for hash_ in sorted(change.add))
-    return replace(provider.entry, hashes=(*kept, *added))
+    return replace(provider.entry, hashes=(*retained, *added))
 
 
 def matrix_of(review: Review, provider: ProviderReview, entry: LockedProvider) -> CoverageMatrix | None:
-    """Where a client installs with this entry by the provider's audit; None before that has ended."""
+    """Return the coverage of `entry`, or None until the provider's audit finishes."""
     if provider.audit is None:
         return None
     matrix = matrix_by(review, provider.audit, entry)
@@ -221,6 +219,6 @@ def matrix_of(review: Review, provider: ProviderReview, entry: LockedProvider) -
 
 
 def matrix_by(review: Review, audit: Audit, entry: LockedProvider) -> CoverageMatrix:
-    """The same by an audit: what was asked for and every platform that a source names."""
+    """Return the coverage of `entry` for the requested platforms and all that a source lists."""
     platforms = named_platforms(audit, review.platforms)
     return CoverageMatrix.of(entry, audit, settings=review.settings, platforms=platforms)

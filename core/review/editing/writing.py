@@ -1,4 +1,4 @@
-"""Before a lock file is written: what a person should think of, what would be lost; after: what is done with. Pure."""
+"""Review state around a write: outstanding concerns, unsaved decisions and undo."""
 
 from __future__ import annotations
 
@@ -19,37 +19,38 @@ _CHANGING: Final = frozenset({Decision.ADD, Decision.DROP})
 
 
 class Remaining(Struct, frozen=True, kw_only=True):
-    """One hash that a person should think of before writing: a finding that stays, or an addition not vouched for."""
+    """A finding that stays in the file, or an `offered` hash that is being added."""
 
     provider: ProviderReview
     key: HashKey
     verdict: Verdict
     decision: Decision
     made: bool
-    """A person decided this, rather than nobody anything."""
+    """Whether the user made the decision, as opposed to leaving the default."""
 
 
 def remaining(review: Review) -> tuple[Remaining, ...]:
-    """Findings that the next lock file keeps, and hashes that it gets although the rule would not record them."""
-    found = []
+    concerns = []
     for provider in review.providers:
         for row in () if provider.waiting else provider.rows:
             decision = review.decision(provider, row)
             stays = row.objects and decision is not Decision.DROP
             if stays or (row.verdict is Verdict.OFFERED and decision is Decision.ADD):
                 key = HashKey.of(provider.address, row.hash)
-                made = review.decisions.of(key) is not None
-                found.append(Remaining(provider=provider, key=key, verdict=row.verdict, decision=decision, made=made))
-    return tuple(found)
+                explicit = review.decisions.of(key) is not None
+                concerns.append(
+                    Remaining(provider=provider, key=key, verdict=row.verdict, decision=decision, made=explicit)
+                )
+    return tuple(concerns)
 
 
 def to_think_of(review: Review) -> tuple[tuple[HashKey, Verdict, Decision], ...]:
-    """What is told of `remaining`, to be compared."""
-    return tuple((each.key, each.verdict, each.decision) for each in remaining(review))
+    """Return the concerns in a form that can be compared between reviews."""
+    return tuple((concern.key, concern.verdict, concern.decision) for concern in remaining(review))
 
 
 def unwritten(review: Review) -> tuple[tuple[ProviderReview, HashRow, Decision], ...]:
-    """What would be lost by leaving now: decisions that add or drop a hash which can be added or dropped."""
+    """Return the additions and removals that quitting would discard."""
     changing = {key for key, decision in review.decisions.made.items() if decision in _CHANGING}
     if not changing:
         return ()
@@ -65,19 +66,17 @@ def unwritten(review: Review) -> tuple[tuple[ProviderReview, HashRow, Decision],
 
 
 class LastWrite(Struct, frozen=True, kw_only=True):
-    """What the last write of a lock file replaced, so that one step back is possible."""
+    """The state needed to undo the most recent write."""
 
     before: bytes
     after: bytes
-    """What was written, as it was read back."""
+    """The written content, as read back from disk."""
     decisions: Decisions
-    """Those that were written."""
     entries: tuple[LockedProvider, ...] = ()
-    """Of the lock file as it was before."""
+    """The entries before the write."""
 
     @classmethod
     def of(cls, before: Review, after: LockFile) -> LastWrite:
-        """The write that made one lock file of another, by the decisions of its review."""
         return cls(
             before=before.lock_file.data,
             after=after.data,
@@ -86,12 +85,12 @@ class LastWrite(Struct, frozen=True, kw_only=True):
         )
 
     def is_in(self, lock_file: LockFile) -> bool:
-        """Whether the file is still what was written; otherwise going back would undo what somebody else did."""
+        """Return whether the file is unmodified since the write. If not, undoing would discard other edits."""
         return lock_file.data == self.after
 
 
 class Undo(StrEnum):
-    """What one undo takes back."""
+    """What the next undo reverts."""
 
     DECISION = "decision"
     WRITE = "write"
@@ -99,17 +98,19 @@ class Undo(StrEnum):
 
 
 def what_undo_takes_back(review: Review, last: LastWrite | None) -> Undo:
-    """The last decision; where none is left, the last write, while the file is still what was written."""
+    """Select the last decision, or else the last write if the file is unmodified since."""
     if review.decisions.past:
         return Undo.DECISION
     return Undo.WRITE if last is not None and last.is_in(review.lock_file) else Undo.NOTHING
 
 
 def after_going_back(last: LastWrite) -> Decisions:
-    """The decisions once a write was taken back: those that were written are unwritten again, with their history."""
+    """Return the decisions and their undo history as they were before the write."""
     return last.decisions
 
 
 def after_writing(decisions: Decisions) -> Decisions:
-    """What was written is done with, and undo does not reach behind the writing; what is kept stays decided."""
-    return Decisions(MappingProxyType({key: made for key, made in decisions.made.items() if made is Decision.KEEP}))
+    """Clear the undo history and all decisions except KEEP."""
+    return Decisions(
+        MappingProxyType({key: decision for key, decision in decisions.made.items() if decision is Decision.KEEP})
+    )

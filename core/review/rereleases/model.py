@@ -1,4 +1,4 @@
-"""A release that was made anew: what a package that the lock file remembers was, beside the one that there is today."""
+"""Model of a republished release: the package that the lock file references, and its replacement."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 MOST_CANDIDATES: Final = 8
-"""Packages of today that an old one is held against, to find the one that is most like it."""
+"""Number of current packages inspected to find the closest match."""
 
 
 class PackageRelation(LabelledEnum):
-    """How one package stands to another."""
+    """How two packages compare."""
 
     SAME_BYTES = "the same bytes", "the same bytes"
     SAME_CONTENT = "another archive with the same files", "another archive with the same files"
@@ -32,7 +32,7 @@ class PackageRelation(LabelledEnum):
 
     @classmethod
     def of(cls, before: Hash, after: Hash, before_h1: Hash | None, after_h1: Hash | None) -> PackageRelation:
-        """By the `zh` and by the `h1` of each; an `h1` that nobody can claim is like no other."""
+        """Compare by `zh`, then by `h1`. An unknown `h1` never matches."""
         if before == after:
             return cls.SAME_BYTES
         return cls.SAME_CONTENT if before_h1 is not None and before_h1 == after_h1 else cls.OTHER_CONTENT
@@ -47,7 +47,7 @@ class SameKey(LabelledEnum):
 
 
 class OriginState(Struct, frozen=True, kw_only=True):
-    """What the origin registry had when an earlier run first saw it so."""
+    """A state of the release at the origin registry, dated when a run first saw it."""
 
     on: datetime
     had_the_old: bool
@@ -55,45 +55,44 @@ class OriginState(Struct, frozen=True, kw_only=True):
 
 
 class Rerelease(Struct, frozen=True, kw_only=True):
-    """One package that is still kept, or was seen, of which a locked hash is that nothing vouches for any more."""
+    """A cached or journaled package that matches a locked hash which is no longer confirmed."""
 
     address: ProviderAddress
     version: Version
     locked: tuple[Hash, ...]
-    """The locked hashes that are its."""
+    """The locked hashes that match the old package."""
     old: Hash
-    """Its `zh`."""
+    """The old package's `zh`."""
     new: Hash | None
-    """The `zh` of the package that is given out today and is most like it; None where none is kept to compare with."""
+    """The `zh` of the most similar current package, or None if none is cached."""
     platform: Platform | None = None
     relation: PackageRelation | None = None
     diff: PackageDiff | None = None
     why_not: str = ""
-    """Why nothing could be compared; a clause."""
     given_out: tuple[tuple[str, datetime], ...] = ()
-    """Places that were seen to give the old one out, and when last."""
+    """Locations that served the old package, and when each last did."""
     states: tuple[OriginState, ...] = ()
-    """What the origin registry had, the earliest first."""
+    """Oldest first."""
     signers_now: frozenset[str] = frozenset()
     sightings: tuple[Sighting, ...] = ()
-    """What journals of backfills say of the old one, the earliest first."""
+    """Backfill journal records for the old package, oldest first."""
 
     @property
     def same_key(self) -> SameKey:
-        """Whether who signs today is who signed when the registry had the old package."""
-        then = [state.signers for state in self.states if state.had_the_old and state.signers]
-        if not then or not self.signers_now:
+        """Whether a current signer also signed the old package's release."""
+        old_signers = [state.signers for state in self.states if state.had_the_old and state.signers]
+        if not old_signers or not self.signers_now:
             return SameKey.UNKNOWN
-        return SameKey.SAME if self.signers_now & then[-1] else SameKey.OTHER
+        return SameKey.SAME if self.signers_now & old_signers[-1] else SameKey.OTHER
 
     @property
     def had_until(self) -> datetime | None:
-        """When the registry was first seen to have the old one, in its last state with it."""
+        """The date of the latest origin state that had the old package."""
         return next((state.on for state in reversed(self.states) if state.had_the_old), None)
 
     @property
     def gone_since(self) -> datetime | None:
-        """When it was first seen without it, after it had had it."""
+        """When the old package was first seen to be removed from the origin."""
         seen = False
         for state in self.states:
             if seen and not state.had_the_old:
@@ -103,37 +102,37 @@ class Rerelease(Struct, frozen=True, kw_only=True):
 
 
 class Wondered(Struct, frozen=True, kw_only=True):
-    """The locked hashes of one entry that something speaks against: what is looked for among the kept packages."""
+    """An entry's disowned and unexplained hashes, to look up in the cache."""
 
     provider: ProviderReview
     hashes: tuple[Hash, ...] = msgspec.field(default=())
 
 
 def wondered_at(provider: ProviderReview) -> Wondered | None:
-    """The hashes of an entry that a package of the same version may once have had; None where there are none."""
+    """Return the hashes that an earlier package of this version might explain, or None."""
     hashes = tuple(row.hash for row in provider.rows if row.locked and row.verdict.is_finding and row.hash.usable)
     return Wondered(provider=provider, hashes=hashes) if hashes and provider.audit is not None else None
 
 
 def given_out_today(provider: ProviderReview) -> Mapping[Hash, PackageFacts]:
-    """The packages that were had from the origin registry for this audit, by their `zh`."""
+    """Return the origin packages of this audit by `zh`."""
     origin = None if provider.audit is None else provider.audit.origin
     packages = () if origin is None else origin.packages
     return {package.zh: package for package in packages if package.zh is not None and package.zh.scheme == ZH}
 
 
 def nearest(size: int, packages: Mapping[Hash, PackageFacts]) -> tuple[Hash, ...]:
-    """The packages whose archives are nearest to a size: looking into every one of a large release takes long."""
+    """Shortlist packages by archive size, because inspecting a whole release is slow."""
     by_distance = sorted(packages, key=lambda zh: (abs((packages[zh].size or 0) - size), zh))
     return tuple(by_distance[:MOST_CANDIDATES])
 
 
 def likeness(before: PackageTree, after: PackageTree) -> tuple[int, int, int, int]:
-    """How like two packages are, to be compared: first whether their programs are for the same machine."""
-    kinds = [{file.program for file in tree.files.values() if file.program} for tree in (before, after)]
+    """Return a sortable score. A matching executable format matters most."""
+    formats = [{file.program for file in tree.files.values() if file.program} for tree in (before, after)]
     names = before.files.keys() & after.files.keys()
-    same = sum(before.files[name].digest == after.files[name].digest for name in names)
-    return (len(kinds[0] & kinds[1]), same, len(names), -abs(_size(before) - _size(after)))
+    identical = sum(before.files[name].digest == after.files[name].digest for name in names)
+    return (len(formats[0] & formats[1]), identical, len(names), -abs(_size(before) - _size(after)))
 
 
 def _size(tree: PackageTree) -> int:
@@ -141,6 +140,6 @@ def _size(tree: PackageTree) -> int:
 
 
 def most_like(before: PackageTree, candidates: Iterable[tuple[Hash, PackageTree]]) -> Hash | None:
-    """The package among the candidates that is most like another one; of equals the first by its hash."""
-    found = sorted(candidates, key=lambda each: each[0])
-    return max(found, key=lambda each: likeness(before, each[1]))[0] if found else None
+    """Return the `zh` of the most similar candidate. Ties go to the lowest hash."""
+    ordered = sorted(candidates, key=lambda candidate: candidate[0])
+    return max(ordered, key=lambda candidate: likeness(before, candidate[1]))[0] if ordered else None

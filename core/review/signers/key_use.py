@@ -1,4 +1,4 @@
-"""Signing keys and what they cover: every key that the sources of some audits offered, with what it signed."""
+"""Collect the signing keys that sources offered, and what each one signed."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lockwarden.core.values.versions import Version
 
 
 class SignedByKey(Struct, frozen=True, kw_only=True):
-    """One document that a key signed, or was offered for in vain when `state` says so."""
+    """The result of verifying one document with one offered key."""
 
     address: ProviderAddress
     version: Version
@@ -26,22 +26,22 @@ class SignedByKey(Struct, frozen=True, kw_only=True):
     document: str
     state: SignatureState
     signing_fingerprint: str
-    """Of the key or subkey that made the signature; empty when this key did not make it."""
+    """The key or subkey that made the signature. Empty if it was a different key."""
     signed_at: datetime | None
     valid_when_signed: bool
     detail: str
-    """The reason behind the state where there is one, such as why a key was revoked."""
+    """Reason for the state, such as a revocation reason."""
     hashes: frozenset[Hash]
-    """What the document lists and this key covers."""
+    """The document's hashes that this key's signature covers."""
 
     @property
     def made_here(self) -> bool:
-        """Whether the signature is this key's, whatever it is worth."""
+        """Whether this key made the signature, valid or not."""
         return bool(self.signing_fingerprint)
 
 
 class KeyUse(Struct, frozen=True, kw_only=True):
-    """One primary key, whoever holds it, and all that it was offered for."""
+    """A primary key and the documents it was offered for. Its owner is not verified."""
 
     key: KeySeen
     signings: tuple[SignedByKey, ...]
@@ -53,35 +53,35 @@ class KeyUse(Struct, frozen=True, kw_only=True):
 
 
 def code_of_signatures(audits: Iterable[Audit]) -> ExitCode:
-    """The exit code of `keys`: 1 when a client would refuse some signature, 3 when a source did not answer.
+    """Return the exit code of `keys`.
 
-    It is 3, too, when there is no source for a provider.
+    It is 1 if a client would reject a signature, and 3 if a source is unavailable or a provider has no source.
     """
     codes = [ExitCode.NOTHING_TO_OBJECT]
     for audit in audits:
         codes.append(code_for(incomplete=not audit.source_answers))
         codes += [
             code_for(
-                objected=any(signature.conclusion.kind is ConclusionKind.REFUSED for signature in answer.signatures),
-                incomplete=answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED},
+                objected=any(signature.conclusion.kind is ConclusionKind.REFUSED for signature in result.signatures),
+                incomplete=result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED},
             )
-            for answer in audit.source_answers
+            for result in audit.source_answers
         ]
     return worst(codes)
 
 
 def key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
-    """Every key that was offered, in its most current copy, sorted by fingerprint."""
+    """Return the most recent copy of every offered key, sorted by fingerprint."""
     copies: list[KeySeen] = []
     signings: dict[str, list[SignedByKey]] = {}
     for audit in audits:
-        for answer in audit.source_answers:
-            copies += answer.keys
-            for signature in answer.signatures:
-                for fingerprint, signing in _signings(audit, answer, signature):
-                    known = signings.setdefault(fingerprint, [])
-                    if signing not in known:
-                        known.append(signing)
+        for result in audit.source_answers:
+            copies += result.keys
+            for signature in result.signatures:
+                for fingerprint, signing in _signings(audit, result, signature):
+                    key_signings = signings.setdefault(fingerprint, [])
+                    if signing not in key_signings:
+                        key_signings.append(signing)
     keys = {key.fingerprint: key for key in select_current_copies(copies)}
     return tuple(
         KeyUse(key=keys[fingerprint], signings=tuple(signings.get(fingerprint, ()))) for fingerprint in sorted(keys)
@@ -89,7 +89,7 @@ def key_uses(audits: Iterable[Audit]) -> tuple[KeyUse, ...]:
 
 
 def why_no_key(answer: SourceAnswer) -> str:
-    """Why an origin registry's answer has no key, or none whose signature counts; a part of a sentence."""
+    """Return a phrase explaining why the origin has no key with an accepted signature."""
     if answer.outcome is not Outcome.ANSWERED:
         return f"{answer.outcome.label}{f', {answer.detail}' if answer.detail else ''}"
     reasons = dict.fromkeys(
@@ -99,41 +99,40 @@ def why_no_key(answer: SourceAnswer) -> str:
 
 
 class UnknownIssuer(Struct, frozen=True, kw_only=True):
-    """A document whose maker is among none of the keys that the source offered for it."""
+    """A document signed by a key that the source did not offer."""
 
     address: ProviderAddress
     version: Version
     source: str
     document: str
     issuers: tuple[str, ...]
-    """Fingerprints, or 16-digit IDs where the signature has no more, that it names as its makers."""
+    """The issuers that the signature names: fingerprints if present, otherwise 16-digit key IDs."""
     offered: tuple[str, ...]
     """Fingerprints of the keys that the source offered."""
 
 
 def unknown_issuers(audits: Iterable[Audit]) -> tuple[UnknownIssuer, ...]:
-    """Every document that is signed by a key which nobody offered."""
     return tuple(
         UnknownIssuer(
             address=audit.address,
             version=audit.version,
-            source=answer.source.id,
+            source=result.source.id,
             document=signature.document.name,
             issuers=signature.issuers,
             offered=tuple(
-                dict.fromkeys(key.fingerprint for judgement in signature.judgements for key in judgement.keys)
+                dict.fromkeys(key.fingerprint for evaluation in signature.judgements for key in evaluation.keys)
             ),
         )
         for audit in audits
-        for answer in audit.source_answers
-        for signature in answer.signatures
-        if signature.issuers and not any(judgement.fingerprint for judgement in signature.judgements)
+        for result in audit.source_answers
+        for signature in result.signatures
+        if signature.issuers and not any(evaluation.fingerprint for evaluation in signature.judgements)
     )
 
 
 def _signings(audit: Audit, answer: SourceAnswer, signature: DocumentSignature) -> Iterator[tuple[str, SignedByKey]]:
-    for judgement in signature.judgements:
-        fingerprint = judgement.fingerprint or (judgement.keys[0].fingerprint if judgement.keys else "")
+    for evaluation in signature.judgements:
+        fingerprint = evaluation.fingerprint or (evaluation.keys[0].fingerprint if evaluation.keys else "")
         if not fingerprint:
             continue
         yield (
@@ -143,12 +142,12 @@ def _signings(audit: Audit, answer: SourceAnswer, signature: DocumentSignature) 
                 version=audit.version,
                 source=answer.source.id,
                 document=signature.document.name,
-                state=judgement.state,
-                signing_fingerprint=judgement.signing_fingerprint,
-                signed_at=judgement.signed_at,
-                valid_when_signed=judgement.valid_when_signed,
-                detail=judgement.detail,
-                hashes=_covered(answer, signature, judgement),
+                state=evaluation.state,
+                signing_fingerprint=evaluation.signing_fingerprint,
+                signed_at=evaluation.signed_at,
+                valid_when_signed=evaluation.valid_when_signed,
+                detail=evaluation.detail,
+                hashes=_covered(answer, signature, evaluation),
             ),
         )
 

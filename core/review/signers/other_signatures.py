@@ -1,4 +1,4 @@
-"""Signatures beside GPG's of a run: who made which, over what, and what came of them under every policy that counts."""
+"""Collect a run's non-GPG signatures and their results under the applicable policies."""
 
 from __future__ import annotations
 
@@ -21,24 +21,24 @@ from lockwarden.core.values.versions import Version
 
 
 class OtherSigning(Struct, frozen=True, kw_only=True):
-    """One signature that a source gave out for a provider version, or that is over approvals of it."""
+    """A non-GPG signature on a provider version or on its approvals."""
 
     address: ProviderAddress
     version: Version
     source: str
     signature: SeenSignature
     hashes: frozenset[Hash]
-    """Those that the document leads to."""
+    """The hashes that the signed document references."""
 
 
 def signings_of(standards: Standards, audit: Audit) -> tuple[OtherSigning, ...]:
-    """The other signatures of one audit. Of several policies, each has to name a signer for it to count."""
-    by_policy = [tuple(_signings(context.applied_policy(audit).audit)) for context in standards.each]
-    return tuple(min(judged, key=lambda each: each.signature.counts) for judged in zip(*by_policy, strict=True))
+    """Return an audit's non-GPG signatures. One is accepted only if every policy trusts its signer."""
+    by_policy = [tuple(_signings(policy_context.applied_policy(audit).audit)) for policy_context in standards.each]
+    return tuple(min(results, key=lambda signing: signing.signature.counts) for results in zip(*by_policy, strict=True))
 
 
 def signings_in_run(reviews: Iterable[Review]) -> tuple[OtherSigning, ...]:
-    """Those of all lock files of a run, and over the approvals that they are held against, each once."""
+    """Return the distinct non-GPG signatures of all reviews, including those on approvals."""
     return tuple(dict.fromkeys(signing for review in reviews for signing in _of_review(review)))
 
 
@@ -50,14 +50,14 @@ def _of_review(review: Review) -> Iterator[OtherSigning]:
 
 
 def _over_approvals(entry: LockedProvider, standards: Standards) -> Iterator[OtherSigning]:
-    """Signatures that count over approvals of what is locked; of another, the problems of the lock file tell."""
-    found: defaultdict[tuple[str, ApprovalSignature], set[Hash]] = defaultdict(set)
+    """Yield accepted signatures on the entry's approvals. Rejected ones are reported as problems."""
+    by_signature: defaultdict[tuple[str, ApprovalSignature], set[Hash]] = defaultdict(set)
     for record in standards.approvals.records:
-        about = (record.address, record.version) == (entry.address, entry.version)
-        if about and record.signature is not None and record.holds(standards.today):
-            found[record.path, record.signature].update(record.hashes)
-    for (path, signature), hashes in found.items():
-        seen = SeenSignature(
+        matches = (record.address, record.version) == (entry.address, entry.version)
+        if matches and record.signature is not None and record.holds(standards.today):
+            by_signature[record.path, record.signature].update(record.hashes)
+    for (path, signature), hashes in by_signature.items():
+        verified = SeenSignature(
             scheme=signature.scheme,
             signer=Signer(scheme=signature.scheme, fingerprint=signature.signer),
             document=SignedDocument(kind=SignedKind.APPROVALS, digest=_digest(signature, standards), name=path),
@@ -67,31 +67,31 @@ def _over_approvals(entry: LockedProvider, standards: Standards) -> Iterator[Oth
             rule=" and ".join(signature.rules),
         )
         yield OtherSigning(
-            address=entry.address, version=entry.version, source=path, signature=seen, hashes=frozenset(hashes)
+            address=entry.address, version=entry.version, source=path, signature=verified, hashes=frozenset(hashes)
         )
 
 
 def _digest(signature: ApprovalSignature, standards: Standards) -> str:
-    """That of the file which was signed: the base can have one, and the change another."""
-    known = {
+    """Return the digest of the signed approvals file, which may be the base's or the change's."""
+    digests = {
         (file.signature.signer, file.signature.serial): file.digest
         for file in standards.approval_files
         if file.signature is not None
     }
-    return f"sha256:{known.get((signature.signer, signature.serial), '')}"
+    return f"sha256:{digests.get((signature.signer, signature.serial), '')}"
 
 
 def _signings(audit: Audit) -> Iterator[OtherSigning]:
-    for answer in audit.source_answers:
-        for seen in answer.other_signatures:
+    for result in audit.source_answers:
+        for signature in result.other_signatures:
             yield OtherSigning(
                 address=audit.address,
                 version=audit.version,
-                source=answer.source.id,
-                signature=seen,
+                source=result.source.id,
+                signature=signature,
                 hashes=frozenset(
                     hash_
-                    for hash_, observation in answer.observations
-                    if isinstance(observation, OtherSignature) and observation.signature == seen
+                    for hash_, observation in result.observations
+                    if isinstance(observation, OtherSignature) and observation.signature == signature
                 ),
             )

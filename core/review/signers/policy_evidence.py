@@ -1,4 +1,4 @@
-"""What an audit saw of one locked entry, as far as a policy can be made of it."""
+"""Summarise an audited entry for a policy proposal."""
 
 from __future__ import annotations
 
@@ -24,42 +24,41 @@ _NONE: Mapping[str, frozenset[Platform]] = MappingProxyType({})
 
 
 class SeenEntry(Struct, frozen=True, kw_only=True):
-    """One locked entry and what can be said of its signatures."""
+    """A locked entry and the keys that signed it."""
 
     entry: LockedProvider
     signers: frozenset[str] = frozenset()
-    """Fingerprints of the keys with a signature that counts over what is locked; none while there is a doubt."""
+    """Fingerprints of the accepted signers of the locked hashes. Empty if `no_pin_reason` is set."""
     covered: bool = False
-    """Every locked hash that anything confirms is covered by such a signature."""
+    """Whether those signatures cover every confirmed locked hash."""
     doubt: str = ""
-    """Why no key can be named for it; a part of a sentence."""
+    """Why no key can be proposed for the entry."""
     platforms: Mapping[str, frozenset[Platform]] = msgspec.field(default_factory=lambda: _NONE)
-    """By scheme, the platforms that confirmed locked hashes stand for."""
+    """The platforms of the confirmed locked hashes, by scheme."""
 
 
 def seen_entry(entry: LockedProvider, audit: Audit | None) -> SeenEntry:
-    """What an audit of the locked version saw of the entry; None when there was none."""
     if audit is None:
         return SeenEntry(entry=entry, doubt="it was not audited")
     evidence = Evidence(audit)
     signers = frozenset(signer for hash_ in entry.hash_set for signer in _signers(hash_, evidence))
-    doubt = _doubt(entry, evidence, signers)
+    reason = _doubt(entry, evidence, signers)
     return SeenEntry(
         entry=entry,
-        signers=frozenset() if doubt else signers,
-        covered=not doubt and not unsigned_hashes(entry, evidence),
-        doubt=doubt,
+        signers=frozenset() if reason else signers,
+        covered=not reason and not unsigned_hashes(entry, evidence),
+        doubt=reason,
         platforms=_platforms(entry, evidence),
     )
 
 
 def _signers(hash_: Hash, evidence: Evidence) -> Iterator[str]:
-    """Who signed the hash, or the archive that it was computed from."""
-    for seen in evidence.observations(hash_):
-        match seen:
-            case SignedBy() if seen.vouches:
-                yield seen.fingerprint
-            case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, seen):
+    """Yield the keys that signed the hash or its archive."""
+    for observation in evidence.observations(hash_):
+        match observation:
+            case SignedBy() if observation.vouches:
+                yield observation.fingerprint
+            case ComputedLocally(package_zh=Hash() as archive) if evidence.counts(hash_, observation):
                 signatures = evidence.observations(archive)
                 yield from (
                     signature.fingerprint
@@ -71,16 +70,16 @@ def _signers(hash_: Hash, evidence: Evidence) -> Iterator[str]:
 
 
 def _doubt(entry: LockedProvider, evidence: Evidence, signers: frozenset[str]) -> str:
-    signing = {
+    release_signers = {
         observation.fingerprint
-        for seen in evidence.audit.observations.values()
-        for observation in seen
+        for observations in evidence.audit.observations.values()
+        for observation in observations
         if isinstance(observation, SignedBy) and observation.vouches
     }
-    if not signing:
+    if not release_signers:
         origin = evidence.origin
         return why_no_key(origin) if origin is not None else "its origin registry is not among the sources"
-    names = " and ".join(fingerprint_groups(each) for each in sorted(signing))
+    names = " and ".join(fingerprint_groups(fingerprint) for fingerprint in sorted(release_signers))
     disowned = sum(is_disowned(hash_, evidence) for hash_ in entry.hash_set)
     if disowned:
         return f"signed by {names}, but {disowned} of the locked hashes are not in what is signed"
@@ -88,8 +87,8 @@ def _doubt(entry: LockedProvider, evidence: Evidence, signers: frozenset[str]) -
 
 
 def _platforms(entry: LockedProvider, evidence: Evidence) -> Mapping[str, frozenset[Platform]]:
-    found: defaultdict[str, frozenset[Platform]] = defaultdict(frozenset)
+    by_scheme: defaultdict[str, frozenset[Platform]] = defaultdict(frozenset)
     for hash_ in entry.hash_set:
         if evidence.confirms(hash_):
-            found[hash_.scheme] |= evidence.platforms_of(hash_)
-    return MappingProxyType(dict(found))
+            by_scheme[hash_.scheme] |= evidence.platforms_of(hash_)
+    return MappingProxyType(dict(by_scheme))

@@ -1,6 +1,6 @@
-"""Proposes a policy from what the audit of the present lock files saw, for a person to read and correct.
+"""Propose a policy from an audit of the current lock files, for the user to review.
 
-It names the keys that sign today. Whether they are the right ones, no audit can know: it is trust on first sight.
+It pins the current signing keys. This is trust on first use: an audit cannot prove that they are the right keys.
 """
 
 from __future__ import annotations
@@ -31,25 +31,26 @@ _HEADER: Final = """\
 # providers publish elsewhere, before you rely on it: whoever could change a registry could change its keys, too.
 """
 _MOST_CLAIMS: Final = 3
-"""User IDs of a key that a proposal repeats."""
 
 
 def proposal(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, seen: date) -> bytes:
-    """The bytes of a policy that the lock files satisfy, as far as the audits could confirm them; `seen` is their day.
+    """Return a policy that the lock files satisfy, as far as the audits could confirm.
 
-    A key is named only where its signature counts over what is locked and nothing locked contradicts it. Providers
-    without such a key stand in a comment, with the reason.
+    A key is pinned only if its accepted signature covers the locked hashes and none contradicts it. Other providers are
+    listed in a comment with the reason.
     """
-    known = {(audit.address, audit.version): audit for audit in audits}
+    by_release = {(audit.address, audit.version): audit for audit in audits}
     entries = [
-        seen_entry(entry, known.get((entry.address, entry.version)))
+        seen_entry(entry, by_release.get((entry.address, entry.version)))
         for lock_file in lock_files
         for entry in lock_file.providers
     ]
-    keys = {key.fingerprint: key for audit in known.values() for answer in audit.source_answers for key in answer.keys}
+    keys = {
+        key.fingerprint: key for audit in by_release.values() for result in audit.source_answers for key in result.keys
+    }
     parts = [_HEADER.format(day=seen.isoformat())]
     parts += [block for _, block in sorted(_key_blocks(entries, keys, seen))]
-    parts += [_comment(lines) for lines in proposed_signers(known.values())]
+    parts += [_comment(lines) for lines in proposed_signers(by_release.values())]
     parts += _requirements(entries)
     parts += _doubts(entries)
     return "\n".join(parts).encode("utf-8", "replace")
@@ -58,7 +59,7 @@ def proposal(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, seen: d
 def _key_blocks(
     entries: Sequence[SeenEntry], keys: Mapping[str, KeySeen], day: date
 ) -> Iterator[tuple[tuple[str, ...], str]]:
-    """A block for each key, with the patterns of its providers, by which people will look for it."""
+    """Yield each key's provider patterns (for sorting) and its block."""
     for fingerprint in {signer for entry in entries for signer in entry.signers}:
         signed = [entry for entry in entries if fingerprint in entry.signers]
         releases = len({(entry.entry.address, entry.entry.version) for entry in signed})
@@ -77,7 +78,7 @@ def _key_blocks(
 
 
 def _patterns(addresses: Iterable[ProviderAddress], mixed: set[tuple[str, str]]) -> tuple[str, ...]:
-    """Patterns for the addresses: for their whole namespaces, but for those that are `mixed` with other providers."""
+    """Use a namespace wildcard, or exact addresses for namespaces that are `mixed` with other providers."""
     texts: dict[tuple[str, str, str], str] = {}
     for address in addresses:
         host, namespace, name = address.sort_key
@@ -93,7 +94,7 @@ def _namespace(address: ProviderAddress) -> tuple[str, str]:
 
 
 def _requirements(entries: Sequence[SeenEntry]) -> Iterator[str]:
-    """What every entry has already; what only some have is required of those alone."""
+    """Require what all entries already satisfy. Require signatures only of providers that have them."""
     if not entries:
         return
     settings: list[NamedValue] = [("providers", (_EVERY,))]
@@ -108,23 +109,23 @@ def _requirements(entries: Sequence[SeenEntry]) -> Iterator[str]:
     yield block_text(REQUIRE, "", settings)
     if signed and len(signed) < len(entries):
         others = {_namespace(entry.entry.address) for entry in entries if not entry.covered}
-        bare = {entry.entry.address for entry in entries if not entry.covered}
-        patterns = _patterns((address for address in signed if address not in bare), others)
+        unsigned = {entry.entry.address for entry in entries if not entry.covered}
+        patterns = _patterns((address for address in signed if address not in unsigned), others)
         if patterns:
             yield block_text(REQUIRE, "", [("providers", patterns), ("signed", True)])
 
 
 def _common(entries: Sequence[SeenEntry]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """The schemes that every entry has a hash of, and the platforms that all have them for, where that is known."""
+    """Return the schemes and known platforms that all entries have."""
     usable = [{hash_.scheme for hash_ in entry.entry.hash_set if hash_.usable} for entry in entries]
-    schemes = tuple(scheme for scheme in (H1, ZH) if all(scheme in each for each in usable))
-    known = [_platforms(entry, schemes) for entry in entries if any(entry.platforms.values())]
-    platforms = frozenset.intersection(*known) if known else frozenset()
+    schemes = tuple(scheme for scheme in (H1, ZH) if all(scheme in entry_schemes for entry_schemes in usable))
+    per_entry = [_platforms(entry, schemes) for entry in entries if any(entry.platforms.values())]
+    platforms = frozenset.intersection(*per_entry) if per_entry else frozenset()
     return schemes, tuple(map(str, sorted(platforms, key=by_popularity)))
 
 
 def _platforms(entry: SeenEntry, schemes: Iterable[str]) -> frozenset[Platform]:
-    """The platforms that the entry has hashes of all these schemes for; of any scheme, when there are none."""
+    """Return the platforms that have a hash of every scheme, or of any scheme if `schemes` is empty."""
     by_scheme = [entry.platforms.get(scheme, frozenset()) for scheme in schemes]
     if by_scheme:
         return frozenset.intersection(*by_scheme)
@@ -132,21 +133,21 @@ def _platforms(entry: SeenEntry, schemes: Iterable[str]) -> frozenset[Platform]:
 
 
 def _doubts(entries: Iterable[SeenEntry]) -> Iterator[str]:
-    """Comments about what is not required, so that it does not go unnoticed."""
-    unnamed = dict.fromkeys(
+    """List the providers that could not be fully pinned, so that the gap is visible."""
+    unpinned = dict.fromkeys(
         f"No key is named for {entry.entry.address} {entry.entry.version}: {entry.doubt}"
         for entry in entries
         if entry.doubt
     )
-    partly = dict.fromkeys(
+    partly_signed = dict.fromkeys(
         f"Not all that is locked for {entry.entry.address} {entry.entry.version} is covered by its signature"
         for entry in entries
         if not entry.doubt and not entry.covered
     )
-    if unnamed or partly:
-        yield _comment(chain(unnamed, partly))
+    if unpinned or partly_signed:
+        yield _comment(chain(unpinned, partly_signed))
 
 
 def _comment(lines: Iterable[str]) -> str:
-    # A line end in a text from outside would end the comment, and what follows would be read as a rule.
+    # Escape newlines, or untrusted text could end the comment and inject a rule.
     return "".join(f"# {reveal(line)}\n" for line in lines)

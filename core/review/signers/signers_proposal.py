@@ -1,6 +1,6 @@
-"""What `init` proposes of signers beside GPG's, and whose signature over approvals a policy might let count.
+"""Propose policy rules for non-GPG signers and for signers of approvals.
 
-All of it stands in comments, since nobody here knows whose keys these are.
+The rules are commented out, because the keys' owners are not verified.
 """
 
 from __future__ import annotations
@@ -36,21 +36,21 @@ _INTRODUCTION = (
 
 
 def proposed_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
-    """Lines of comments, a block for each signer that was seen. None of them trusts anybody."""
-    seen: defaultdict[Signer, dict[ProviderAddress, None]] = defaultdict(dict)
-    nameless: dict[ProviderAddress, None] = {}
+    """Yield comment lines for each observed signer. They grant no trust."""
+    by_signer: defaultdict[Signer, dict[ProviderAddress, None]] = defaultdict(dict)
+    unidentified: dict[ProviderAddress, None] = {}
     for audit in audits:
-        for answer in audit.source_answers:
-            for signature in answer.other_signatures:
+        for result in audit.source_answers:
+            for signature in result.other_signatures:
                 if signature.state not in _STATES:
                     continue
                 if signature.signer.name:
-                    seen[signature.signer][audit.address] = None
+                    by_signer[signature.signer][audit.address] = None
                 elif signature.scheme is SignatureScheme.COSIGN_KEY:
-                    nameless[audit.address] = None
-    for signer, addresses in sorted(seen.items()):
-        yield _proposal(signer, tuple(sorted({str(each) for each in addresses})))
-    for address in nameless:
+                    unidentified[audit.address] = None
+    for signer, addresses in sorted(by_signer.items()):
+        yield _proposal(signer, tuple(sorted({str(address) for address in addresses})))
+    for address in unidentified:
         yield (f"{address} is signed by a cosign key, too, which its signature does not name.",)
 
 
@@ -72,9 +72,9 @@ def _proposal(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def signer_proposal(approvals: Approvals, verdicts: Iterable[DocumentVerdict | None]) -> bytes:
-    """A rule for each SSH key that has signed approvals and that nobody names, every line of it a comment.
+    """Return a commented-out rule for each unlisted SSH key that signed the approvals.
 
-    Where a signature is not good, or its key does not stand in it, there is nothing to propose.
+    Bad signatures, and schemes that do not embed the key, produce no rule.
     """
     parts: list[str] = []
     for signer in dict.fromkeys(verdict.signer for verdict in verdicts if verdict is not None and _is_unnamed(verdict)):

@@ -1,4 +1,4 @@
-"""Whether a release is signed, as far as it is known."""
+"""Determine whether a release is signed."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from lockwarden.core.values.labels import LabelledEnum
 
 
 class Signing(LabelledEnum):
-    """Whether a release is signed, as far as its origin registry was heard."""
+    """Whether the origin registry has an accepted signature for a release."""
 
     SIGNED = "signed", "signed"
     UNSIGNED = "unsigned", "unsigned"
-    """The origin's lists were read, and no signature over one of them counts."""
+    """The origin's checksums were read and have no accepted signature."""
     UNKNOWN = "not known", "not known"
-    """The origin was not asked, did not answer, or gave no list: that says nothing about signatures."""
+    """The origin was not queried, was unavailable or served no checksums."""
 
 
 def signing_of(audit: Audit) -> Signing:
-    """Whether a release is signed. What is not known is never called unsigned."""
+    """Return the signing status. Missing information gives UNKNOWN, never UNSIGNED."""
     if audit.summary is Summary.SIGNED:
         return Signing.SIGNED
     origin = audit.origin

@@ -1,4 +1,4 @@
-"""Problems that no source can see alone: a registry's `h1` that its own package does not have, sources that differ."""
+"""Detect inconsistencies between sources, and between a registry's metadata and its packages."""
 
 from __future__ import annotations
 
@@ -15,39 +15,38 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _SHOWN: Final = 3
-"""Hashes that one sentence names."""
 
 
 def contradictions(evidence: Evidence) -> tuple[Problem, ...]:
-    """Every contradiction between what was reported, computed and listed in one audit, each once."""
-    found = (
+    """Return the distinct contradictions among an audit's reported, listed and computed hashes."""
+    problems = (
         *_wrong_reports(evidence),
         *_other_bytes(evidence),
         *_other_lists(evidence),
         *_unknown_release(evidence),
         *_missing_platforms(evidence),
     )
-    return tuple(dict.fromkeys(found))
+    return tuple(dict.fromkeys(problems))
 
 
 def _wrong_reports(evidence: Evidence) -> Iterator[Problem]:
-    for hash_, seen in evidence.audit.observations.items():
-        for observation in seen:
+    for hash_, observations in evidence.audit.observations.items():
+        for observation in observations:
             if isinstance(observation, ReportedByRegistry) and evidence.contradiction(hash_, observation):
                 platform = observation.platform
-                true = ", ".join(sorted(str(h1) for h1 in evidence.origin_h1s[platform])) if platform else ""
+                actual = ", ".join(sorted(str(h1) for h1 in evidence.origin_h1s[platform])) if platform else ""
                 yield Problem(
                     code=ProblemCode.REGISTRY_H1_DIFFERS,
                     severity=Severity.ERROR,
-                    message=f"{evidence.origin_name} reports {hash_} for {platform}, but the package hashes to {true}",
+                    message=f"{evidence.origin_name} reports {hash_} for {platform}, but the package hashes to {actual}",
                     hint="OpenTofu does not compare the two and would record the wrong one; report it to the registry",
                     source=observation.source,
                 )
 
 
 def _other_bytes(evidence: Evidence) -> Iterator[Problem]:
-    for hash_, seen in evidence.audit.observations.items():
-        for observation in seen:
+    for hash_, observations in evidence.audit.observations.items():
+        for observation in observations:
             if isinstance(observation, ComputedLocally) and evidence.contradiction(hash_, observation):
                 rule = evidence.trusted_mirrors.get(observation.source, "")
                 trust = f", which {rule} trusts in its place" if rule else ""
@@ -62,19 +61,21 @@ def _other_bytes(evidence: Evidence) -> Iterator[Problem]:
 
 
 def _other_lists(evidence: Evidence) -> Iterator[Problem]:
-    """What a mirror that vouches in the origin's place lists, and neither its own packages nor the origin's have."""
-    found: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
-    for hash_, seen in evidence.audit.observations.items():
-        for observation in seen:
+    """Report hashes that a trusted mirror lists, the origin lacks, and no mirror package was hashed to."""
+    unmatched: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
+    for hash_, observations in evidence.audit.observations.items():
+        for observation in observations:
             if (
                 isinstance(observation, ReportedByTrustedMirror)
                 and observation.source in evidence.trusted_mirrors
                 and observation.vouches
-                and not any(isinstance(each, ComputedLocally) and each.source == observation.source for each in seen)
+                and not any(
+                    isinstance(other, ComputedLocally) and other.source == observation.source for other in observations
+                )
                 and evidence.lacked_by_origin(hash_, observation.platform)
             ):
-                found[observation.source, str(observation.platform or "no platform")].append(hash_.text)
-    for (source, platform), hashes in found.items():
+                unmatched[observation.source, str(observation.platform or "no platform")].append(hash_.text)
+    for (source, platform), hashes in unmatched.items():
         more = f" and {len(hashes) - _SHOWN} more" if len(hashes) > _SHOWN else ""
         yield Problem(
             code=ProblemCode.MIRROR_LISTS_OTHER,
@@ -107,16 +108,16 @@ def _missing_platforms(evidence: Evidence) -> Iterator[Problem]:
     origin = evidence.origin
     if origin is None or not evidence.origin_answered:
         return
-    # Of a platform that the registry announces and does not have, the source itself tells.
+    # The source itself reports platforms that it lists but does not serve.
     for platform in sorted(evidence.platforms - (origin.platforms or frozenset())):
         package = origin.package(platform)
         if package is not None and package.outcome is Outcome.NOT_THERE:
-            meant = meant_platform(platform, evidence.audit)
-            rather = f"did you mean {meant}? If not, " if meant else ""
+            suggestion = meant_platform(platform, evidence.audit)
+            prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
             yield Problem(
                 code=ProblemCode.PLATFORM_MISSING,
                 severity=Severity.WARNING,
                 message=f"{evidence.origin_name} has no {platform} package of {evidence.release}",
-                hint=f"{rather}the lock file cannot serve that platform; leave it out, or choose another version",
+                hint=f"{prefix}the lock file cannot serve that platform; leave it out, or choose another version",
                 source=origin.source.id,
             )

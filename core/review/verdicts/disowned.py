@@ -1,7 +1,7 @@
-"""Which locked hashes are disowned, the loudest verdict: the origin registry itself says that they are not its own.
+"""Decide whether a hash is disowned, the most severe verdict.
 
-It takes a list that could not be longer and that nobody but the origin can have written. Anything less leaves the hash
-unexplained, or unchecked.
+This requires a complete, signed checksum list from the origin registry that lacks the hash. With weaker evidence the
+hash is unexplained or unchecked.
 """
 
 from __future__ import annotations
@@ -15,10 +15,9 @@ from lockwarden.core.values.hashes import Hash
 
 
 def is_disowned(hash_: Hash, evidence: Evidence) -> bool:
-    """Whether the origin's complete and authenticated list for the hash's scheme does not contain it.
+    """Return whether the origin's complete, authenticated list for the hash's scheme lacks it.
 
-    Where a mirror vouches in the origin's place, nothing may be open there either. Whether something else confirms the
-    hash is asked before this: a hash that counts is confirmed, whatever a list lacks.
+    Trusted mirrors must have no pending checks. Callers test for confirmation first, because it takes precedence.
     """
     if evidence.open_at_mirrors or not evidence.origin_answered:
         return False
@@ -29,7 +28,7 @@ def is_disowned(hash_: Hash, evidence: Evidence) -> bool:
 
 
 def why_disowned(hash_: Hash, evidence: Evidence) -> Reason:
-    """The reason that says so, with the documents of the lists and the keys that signed them."""
+    """Build the reason, citing the checksum documents and their signers."""
     lists = tuple(_lists_for(hash_, evidence))
     count = sum(len(hash_list.hashes) for hash_list in lists)
     documents = [

@@ -1,9 +1,8 @@
-"""What the sources of one audit say together: who may vouch, and who contradicts whom.
+"""Combine the results of an audit's sources, and decide which observations confirm a hash.
 
-The origin registry has the last word on what belongs to a release, or a mirror that the policy trusts in its place.
-What another mirror gives out counts by itself only while nobody with the last word is among the sources or knows the
-release. Otherwise its package counts when its bytes are theirs. So a source that falls silent never turns a doubt into
-a confirmation.
+The origin registry, or a mirror that the policy trusts, is the authority on a release. Another mirror confirms a hash
+by itself only if no authority is a source or has the release. Otherwise its package must match an authority's. An
+unavailable source therefore never causes a confirmation.
 """
 
 from __future__ import annotations
@@ -38,55 +37,54 @@ _NONE: Mapping[str, str] = MappingProxyType({})
 
 
 class Evidence(Struct, frozen=True, dict=True):
-    """One audit, read as a whole; `platforms` are those that the operator asked for."""
+    """Queries over one audit. `platforms` are the platforms that the user requested."""
 
     audit: Audit
-    """As the policy has it: what it does not let count is marked as refused."""
+    """The audit with the policy applied. Rejected evidence is marked as refused."""
     platforms: frozenset[Platform] = frozenset()
     unruled: Audit | None = None
-    """The audit before any policy was applied; None where there was none to apply. Read it by `before_policy`."""
+    """None if no policy was applied. Use `before_policy` to read it."""
     trusted_mirrors: Mapping[str, str] = msgspec.field(default_factory=lambda: _NONE)
-    """Ids of the sources that vouch in the origin's place, each with the name of the rule that says so."""
+    """Rule locations by source ID, for the mirrors trusted in place of the origin."""
     unasked_mirrors: tuple[str, ...] = ()
-    """Mirrors that would vouch and are not among the sources; sentences."""
+    """Messages about trusted mirrors that are not among the sources."""
     trusted_keys: Mapping[str, str] = msgspec.field(default_factory=lambda: _NONE)
-    """Fingerprints of the keys that the policy names, each with the name of the rule."""
+    """Rule locations by fingerprint, for the pinned keys."""
 
     @property
     def before_policy(self) -> Audit:
-        """What the sources said, whatever the policy makes of it."""
+        """The audit before the policy was applied."""
         return self.unruled or self.audit
 
     @property
     def origin(self) -> SourceAnswer | None:
-        """The origin registry's answer, when it is among the sources."""
+        """The origin registry's result, if it is among the sources."""
         return self.audit.origin
 
     @property
     def origin_name(self) -> str:
-        """How sentences call the origin registry of this provider."""
         return self.audit.address.hostname.display
 
     @property
     def origin_answered(self) -> bool:
-        """Whether the origin registry was asked and answered for this release."""
+        """Whether the origin registry was queried and returned the release."""
         return self.origin is not None and self.origin.outcome is Outcome.ANSWERED
 
     @property
     def release(self) -> str:
-        """How sentences call the provider version."""
+        """The provider and version, for messages."""
         return f"{self.audit.address.namespace}/{self.audit.address.type} {self.audit.version}"
 
     @property
     def origin_decides(self) -> bool:
-        """Whether the origin is among the sources and has not answered that it does not know the release."""
+        """Whether the origin is among the sources and did not respond "not found"."""
         return self.origin is not None and self.origin.outcome is not Outcome.NOT_THERE
 
     @property
     def may_be_hidden(self) -> bool:
-        """Whether the origin denies the provider as a whole, as registries do to whoever may not see it.
+        """Whether "not found" may mean that a private registry hides the provider from this user.
 
-        A list of versions that lacks the release hides nothing, and the public registries hide nothing from anybody.
+        This does not apply to the public registries, or to a version list that merely lacks the release.
         """
         origin = self.origin
         denied = origin is not None and origin.outcome is Outcome.NOT_THERE and origin.ended_at is not None
@@ -94,49 +92,48 @@ class Evidence(Struct, frozen=True, dict=True):
 
     @cached_property
     def decided(self) -> bool:
-        """Whether somebody has the last word: the origin, or a mirror in its place that may know the release."""
+        """Whether the origin or a trusted mirror has, or may have, the release."""
         return (
             self.origin_decides
             or bool(self.unasked_mirrors)
-            or any(answer.outcome is not Outcome.NOT_THERE for answer in self.vouching_mirrors)
+            or any(result.outcome is not Outcome.NOT_THERE for result in self.vouching_mirrors)
         )
 
     @property
     def vouching_mirrors(self) -> tuple[SourceAnswer, ...]:
-        """What the mirrors that vouch in the origin's place said, whatever else the policy makes of it."""
-        return tuple(answer for answer in self.before_policy.source_answers if answer.source.id in self.trusted_mirrors)
+        """The raw results of the trusted mirrors."""
+        return tuple(result for result in self.before_policy.source_answers if result.source.id in self.trusted_mirrors)
 
     @cached_property
     def zh_list(self) -> HashList | None:
-        """The origin's list of `zh` hashes, when it answered with one that can be used."""
+        """The origin's list of `zh` hashes, if it returned a usable one."""
         if self.origin is None or not self.origin_answered:
             return None
         return next((hash_list for hash_list in self.origin.lists if hash_list.scheme == ZH), None)
 
     @cached_property
     def origin_h1s(self) -> Mapping[Platform, frozenset[Hash]]:
-        """The `h1` hashes computed from the origin's own packages, by platform.
+        """The `h1` hashes computed from the origin's packages, by platform.
 
-        Those that a policy refuses are among them: what contradicts the origin's packages does so under any policy.
+        Includes packages that the policy rejects, because a mismatch does not depend on the policy.
         """
-        found: defaultdict[Platform, set[Hash]] = defaultdict(set)
-        for hash_, seen in self.before_policy.observations.items():
-            for observation in seen:
+        by_platform: defaultdict[Platform, set[Hash]] = defaultdict(set)
+        for hash_, observations in self.before_policy.observations.items():
+            for observation in observations:
                 if (
                     hash_.scheme == H1
                     and isinstance(observation, ComputedLocally)
                     and self._from_origin(observation)
                     and observation.vouches
                 ):
-                    found[observation.platform].add(hash_)
-        return {platform: frozenset(hashes) for platform, hashes in found.items()}
+                    by_platform[observation.platform].add(hash_)
+        return {platform: frozenset(hashes) for platform, hashes in by_platform.items()}
 
     def observations(self, hash_: Hash) -> tuple[Observation, ...]:
-        """All that was observed of the hash."""
         return self.audit.observations.get(hash_, ())
 
     def contradiction(self, hash_: Hash, observation: Observation) -> str:
-        """What the origin's own documents or packages say against this observation; empty when nothing."""
+        """Return how the origin's checksums or packages contradict the observation, or an empty string."""
         match observation:
             case ReportedByRegistry(platform=Platform() as platform) if hash_.scheme == H1:
                 if hash_ not in self.origin_h1s.get(platform, {hash_}):
@@ -148,32 +145,32 @@ class Evidence(Struct, frozen=True, dict=True):
         return ""
 
     def _other_bytes(self, hash_: Hash, observation: ComputedLocally) -> str:
-        listed = self.zh_list
-        if listed is not None and observation.package_zh is not None:
-            if observation.package_zh in listed.hashes:
+        checksums = self.zh_list
+        if checksums is not None and observation.package_zh is not None:
+            if observation.package_zh in checksums.hashes:
                 return ""
-            if listed.complete:
+            if checksums.complete:
                 return f"{self.origin_name} does not list the archive that {observation.source} gives out"
-        true_h1s = self.origin_h1s.get(observation.platform)
-        if hash_.scheme == H1 and true_h1s is not None and hash_ not in true_h1s:
+        expected = self.origin_h1s.get(observation.platform)
+        if hash_.scheme == H1 and expected is not None and hash_ not in expected:
             return f"the {observation.platform} package of {self.origin_name} has another h1"
         return ""
 
     def lacked_by_origin(self, hash_: Hash, platform: Platform | None) -> bool:
-        """Whether the origin's lists, or its own package of the platform, could be read and lack the hash."""
+        """Return whether the origin's checksums, or its package for the platform, were read and lack the hash."""
         if hash_.scheme == H1:
             return platform is not None and hash_ not in self.origin_h1s.get(platform, {hash_})
         return self.zh_list is not None and hash_ not in self.zh_list.hashes
 
     @cached_property
     def report_doubt(self) -> str:
-        """Why the origin's unsigned `h1` reports should not be taken on its word; empty when nothing speaks against it.
+        """Why the origin's unsigned `h1` hashes cannot be trusted, or an empty string.
 
-        Reports for platforms that were not asked for are believed only while those that could be checked held, as with
-        OpenTofu. That means: every platform that was asked for was hashed, and none contradicts its report.
+        As in OpenTofu, hashes for other platforms are trusted only if every requested platform was hashed and none
+        contradicts the registry.
         """
-        for hash_, seen in self.audit.observations.items():
-            for observation in seen:
+        for hash_, observations in self.audit.observations.items():
+            for observation in observations:
                 if not isinstance(observation, ReportedByRegistry) or hash_.scheme != H1:
                     continue
                 if self.contradiction(hash_, observation):
@@ -183,9 +180,9 @@ class Evidence(Struct, frozen=True, dict=True):
         return ""
 
     def counts(self, hash_: Hash, observation: Observation) -> bool:
-        """Whether this observation alone is enough to confirm the hash.
+        """Return whether this observation alone confirms the hash.
 
-        A registry's unsigned `h1` is a promise to be checked against the package, so it is not.
+        A registry's unsigned `h1` does not. It must be verified against the package.
         """
         if isinstance(observation, ListedByMirror) or not observation.vouches:
             return False
@@ -197,7 +194,7 @@ class Evidence(Struct, frozen=True, dict=True):
             case SignedBy():
                 return True
             case ReportedByTrustedMirror():
-                # Trusted by the CLI configuration: enough where nobody can say better, never against the origin.
+                # Trust from the CLI configuration never overrides an authority.
                 return not self.decided or self._known_archive(hash_)
             case ReportedByRegistry():
                 return hash_.scheme == ZH and self._may_be_listed(hash_, observation)
@@ -206,18 +203,18 @@ class Evidence(Struct, frozen=True, dict=True):
                     return not self._beyond_signed(observation.package_zh)
                 return not self.decided or self._known_archive(observation.package_zh)
             case OtherSignature():
-                # It says who gave this out. What belongs to the release is for whoever has the last word.
+                # The signature identifies the distributor. Only an authority defines the release.
                 return not self.decided or self._known_archive(hash_)
             case _:
                 assert_never(observation)
 
     @property
     def authorities(self) -> tuple[str, ...]:
-        """How sentences call everyone with the last word among the sources: trusted mirrors, and the origin."""
+        """Display names of the trusted mirrors and the origin."""
         return (*self.trusted_mirrors, *([self.origin_name] if self.origin_decides else []))
 
     def rule_for(self, observation: Observation) -> str:
-        """The rule of the policy that lets this observation count, or the empty string."""
+        """Return the location of the policy rule that trusts the observation, or an empty string."""
         if observation.refused:
             return ""
         if observation.source in self.trusted_mirrors and not isinstance(observation, ListedByMirror):
@@ -231,14 +228,15 @@ class Evidence(Struct, frozen=True, dict=True):
                 return ""
 
     def signed_beyond_the_client(self, hash_: Hash) -> OtherSignature | None:
-        """A signature that counts and that no client reads, where a package of its source can be installed.
+        """Return an accepted non-GPG signature from a source that has an installable package.
 
-        What it covers may be recorded for every platform, as with a signed list: our extension of the client's rule.
+        Lockwarden extends the clients' rule here: as with signed checksums, the covered hashes of every platform may be
+        locked.
         """
         installable = {
-            answer.source.id
-            for answer in self.audit.source_answers
-            for package in answer.packages
+            result.source.id
+            for result in self.audit.source_answers
+            for package in result.packages
             if package.outcome is Outcome.ANSWERED and not package.client_refusal and package.platform in self.platforms
         }
         signatures = (
@@ -254,46 +252,50 @@ class Evidence(Struct, frozen=True, dict=True):
         )
 
     def confirms(self, hash_: Hash) -> bool:
-        """Whether some observation of the hash counts."""
+        """Return whether any observation is sufficient to confirm the hash."""
         return any(self.counts(hash_, observation) for observation in self.observations(hash_))
 
     def _may_be_listed(self, zh: Hash, observation: ReportedByRegistry) -> bool:
-        """Whether the lists of checksums have a `zh` that the origin reports; what it reports beside them adds none."""
+        """Return whether a reported `zh` is in the checksum list. Other registry metadata cannot add to that list."""
         if self.zh_list is None:
             return observation.shape is ListShape.SUMS
         return zh in self.zh_list.hashes
 
     def _beyond_signed(self, zh: Hash | None) -> bool:
-        """Whether the origin's lists are signed and lack an archive, so that its giving it out proves nothing."""
-        listed = self.zh_list
-        return listed is not None and listed.authenticated and zh is not None and zh not in listed.hashes
+        """Return whether the origin's signed checksums lack the archive, so that serving it proves nothing."""
+        checksums = self.zh_list
+        return checksums is not None and checksums.authenticated and zh is not None and zh not in checksums.hashes
 
     def _known_archive(self, zh: Hash | None) -> bool:
-        """Whether an archive with this `zh` is known to whoever has the last word."""
+        """Return whether the origin or a trusted mirror confirms this `zh`."""
         if zh is None:
             return False
-        # A line of the origin's list does not count by itself: it may contradict another.
-        authorities = (s for s in self.observations(zh) if s.source in self.trusted_mirrors or self._from_origin(s))
-        return any(self.counts(zh, seen) for seen in authorities)
+        # Being listed is not enough, because the origin's lists may contradict each other.
+        authorities = (
+            observation
+            for observation in self.observations(zh)
+            if observation.source in self.trusted_mirrors or self._from_origin(observation)
+        )
+        return any(self.counts(zh, observation) for observation in authorities)
 
     def _from_origin(self, observation: Observation) -> bool:
         return self.origin is not None and observation.source == self.origin.source.id
 
     @property
     def mirror_answered(self) -> bool:
-        """Whether a mirror that vouches in the origin's place was asked and answered for this release."""
-        return any(answer.outcome is Outcome.ANSWERED for answer in self.vouching_mirrors)
+        """Whether a trusted mirror was queried and returned the release."""
+        return any(result.outcome is Outcome.ANSWERED for result in self.vouching_mirrors)
 
     @cached_property
     def open_at_mirrors(self) -> tuple[Reason, ...]:
-        """What is open at the mirrors that vouch in the origin's place; sentences."""
+        """The checks that could not be completed at trusted mirrors."""
         return (
-            *(question for answer in self.vouching_mirrors for question in open_at_mirror(answer)),
+            *(check for result in self.vouching_mirrors for check in open_at_mirror(result)),
             *(make_open_reason(ReasonKind.SOURCE_NOT_CONFIGURED, text) for text in self.unasked_mirrors),
         )
 
     def platforms_of(self, hash_: Hash) -> frozenset[Platform]:
-        """Platforms that the hash stands for: those of what counts, or, while nothing does, those that are claimed."""
-        seen = self.observations(hash_)
-        counted = frozenset(o.platform for o in seen if o.platform is not None and self.counts(hash_, o))
-        return counted or frozenset(o.platform for o in seen if o.platform is not None)
+        """Return the hash's confirmed platforms or, if there are none, the claimed ones."""
+        observations = self.observations(hash_)
+        confirmed = frozenset(o.platform for o in observations if o.platform is not None and self.counts(hash_, o))
+        return confirmed or frozenset(o.platform for o in observations if o.platform is not None)

@@ -1,4 +1,4 @@
-"""Which problem codes say that something was not checked, so that the answer stays open."""
+"""Problem codes that make a result incomplete."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final
 from lockwarden.core.values.problem_codes import ProblemCode
 
 OPEN_CODES: Final = frozenset({ProblemCode.REQUIREMENT_OPEN, ProblemCode.LOCK_FILE_NOT_LOOKED_AT})
-"""What was not found out of entries and lock files that went."""
+"""A removed entry or lock file could not be checked."""
 OPEN_STANDARDS: Final = frozenset(
     {
         ProblemCode.POLICY_OF_ANOTHER_USER,
@@ -15,7 +15,7 @@ OPEN_STANDARDS: Final = frozenset(
         ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED,
     }
 )
-"""What leaves open by what the lock file should be judged."""
+"""The applicable policy or approvals could not be determined."""
 OPEN_MODULES: Final = frozenset(
     {
         ProblemCode.MODULE_UNKNOWN,
@@ -26,4 +26,3 @@ OPEN_MODULES: Final = frozenset(
     }
 )
 OPEN_METADATA: Final = frozenset({ProblemCode.METADATA_SAMPLE_OPEN})
-"""What was not found out of a registry's metadata."""

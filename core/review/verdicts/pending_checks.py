@@ -1,4 +1,4 @@
-"""What could still vouch for a hash: what was not asked or did not answer, and what would settle it."""
+"""Find the checks that could still confirm a hash, and suggest how to complete them."""
 
 from __future__ import annotations
 
@@ -21,11 +21,10 @@ from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.platforms import Platform
 
 _NAMED: Final = 3
-"""Platforms that are named, where more are meant by “every”."""
 
 
 def open_questions(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
-    """What could still vouch for the hash but was not asked or did not answer, likeliest first."""
+    """Return the skipped or failed checks that could confirm the hash, most likely first."""
     return tuple(_open_questions(hash_, evidence))
 
 
@@ -42,8 +41,8 @@ def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
         case Outcome.NO_ANSWER | Outcome.NOT_ASKED:
             yield not_heard(evidence.origin_name, origin)
         case Outcome.NOT_THERE:
-            for answer in _others(evidence):
-                yield from open_at_mirror(answer)
+            for result in _others(evidence):
+                yield from open_at_mirror(result)
             if hash_.scheme == ZH:
                 yield from _without_archive(evidence)
             if _nobody_has_it(evidence):
@@ -77,95 +76,95 @@ def _open_in_list(evidence: Evidence) -> Iterator[Reason]:
 
 
 def _without_archive(evidence: Evidence) -> Iterator[Reason]:
-    """Packages that lie unpacked at the mirrors that count: whatever the `zh` of their archives is, nobody can say."""
-    for answer in (*evidence.vouching_mirrors, *_others(evidence)):
-        for package in answer.packages:
+    """Yield a reason for each unpacked mirror package, whose original `zh` is unknown."""
+    for result in (*evidence.vouching_mirrors, *_others(evidence)):
+        for package in result.packages:
             if package.outcome is Outcome.ANSWERED and package.basis is Basis.DIRECTORY:
                 yield make_open_reason(
                     ReasonKind.PACKAGE_UNPACKED,
-                    f"{answer.source.id} has the package of {package.platform} unpacked, and a folder has no zh",
+                    f"{result.source.id} has the package of {package.platform} unpacked, and a folder has no zh",
                     platform=package.platform,
                 )
 
 
 def _beyond_hope(evidence: Evidence) -> frozenset[Platform]:
-    """Platforms whose package is no open question, since nothing that counts could come of it."""
+    """Return the platforms whose packages the pinned keys would reject even if downloaded."""
     return hopeless(evidence.audit) if evidence.trusted_keys else frozenset()
 
 
 def _nobody_has_it(evidence: Evidence) -> str:
-    """What may help where the origin says that it does not have the release and no source has; else empty.
+    """Return a hint if the origin lacks the release and no other source has it, otherwise an empty string.
 
-    Then no package was hashed, and only one that was says anything about an `h1`.
+    In that case no package was hashed, so nothing is known about an `h1`.
     """
     if evidence.origin is None or evidence.origin.outcome is not Outcome.NOT_THERE:
         return ""
-    if any(answer.outcome is Outcome.ANSWERED for answer in evidence.audit.source_answers):
+    if any(result.outcome is Outcome.ANSWERED for result in evidence.audit.source_answers):
         return ""
     return evidence.origin.hint or "check the address and the version"
 
 
 def _open_packages(evidence: Evidence) -> tuple[tuple[Platform, PackageFacts | None], ...]:
-    """The packages of whoever decides that are open, the likeliest first; None for one that was not asked for."""
-    # What the policy refuses was downloaded all the same, so it is no open question.
+    """Return the deciding sources' unchecked packages, most likely first. None marks an unrequested one."""
+    # A package that the policy rejects was still downloaded, so it is not pending.
     origin = evidence.before_policy.origin if evidence.origin_answered else None
-    deciding = (evidence.vouching_mirrors[:1] or _others(evidence)) if origin is None else (origin,)
-    beyond = _beyond_hope(evidence)
-    return tuple(found for result in deciding for found in open_packages(result, beyond))
+    results = (evidence.vouching_mirrors[:1] or _others(evidence)) if origin is None else (origin,)
+    excluded = _beyond_hope(evidence)
+    return tuple(pending for result in results for pending in open_packages(result, excluded))
 
 
 def _silent(evidence: Evidence) -> tuple[SourceAnswer, ...]:
-    """Those who could vouch and were not asked or did not answer."""
+    """Return the failed or skipped sources that could confirm a hash."""
     origin = () if evidence.origin is None else (evidence.origin,)
-    could = (*evidence.vouching_mirrors, *origin, *_others(evidence))
-    return tuple(answer for answer in could if answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED})
+    candidates = (*evidence.vouching_mirrors, *origin, *_others(evidence))
+    return tuple(result for result in candidates if result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 
 
 def _others(evidence: Evidence) -> tuple[SourceAnswer, ...]:
-    """What the other mirrors said, where it counts by itself because the origin does not know the release.
+    """Return the mirrors that can confirm a hash by themselves because the origin lacks the release.
 
-    With pinned keys a package needs their signature, and the origin has none to show.
+    There are none if keys are pinned, since the required signature would have to come from the origin.
     """
-    alone = evidence.origin is not None and not evidence.decided and not evidence.trusted_keys
-    return tuple(answer for answer in evidence.audit.source_answers if alone and not answer.source.is_origin)
+    applies = evidence.origin is not None and not evidence.decided and not evidence.trusted_keys
+    return tuple(result for result in evidence.audit.source_answers if applies and not result.source.is_origin)
 
 
 def what_settles(hash_: Hash, evidence: Evidence) -> str:
-    """What an operator can do about what is open for a hash; advice."""
+    """Return a hint for completing the check of an unchecked hash."""
     if evidence.unasked_mirrors:
         return "add the mirror that the policy trusts to the sources"
-    if silent := _silent(evidence):
-        return _hints(silent) or "ask again when the source answers"
+    if unavailable := _silent(evidence):
+        return _hints(unavailable) or "ask again when the source answers"
     if evidence.origin is None and not evidence.mirror_answered:
         return f"add the source “direct”, so that {evidence.origin_name} is asked"
-    if nobody := _nobody_has_it(evidence):
-        return "a source that has the release would settle it; " + nobody
+    if not_found_hint := _nobody_has_it(evidence):
+        return "a source that has the release would settle it; " + not_found_hint
     if hash_.scheme != H1 and evidence.origin_answered and not evidence.mirror_answered:
         return _for_the_list(evidence)
     claimed = {o.platform for o in evidence.observations(hash_) if o.platform is not None}
-    left = _open_packages(evidence)
-    likely = tuple(each for each in left if each[0] in claimed) or left
-    unseen = [platform for platform, package in likely if package is None or package.outcome is Outcome.NOT_ASKED]
+    pending = _open_packages(evidence)
+    likely = tuple(item for item in pending if item[0] in claimed) or pending
+    skipped = [platform for platform, package in likely if package is None or package.outcome is Outcome.NOT_ASKED]
     if not likely and evidence.may_be_hidden and evidence.origin is not None:
         return "a source that has all of the release would settle it; " + (evidence.origin.hint or "check the address")
     if not likely and hash_.scheme == ZH and any(_without_archive(evidence)):
         return "a source that has the package as an archive would settle it"
-    if unseen or not likely:
-        few = unseen and len(unseen) <= _NAMED
-        what = f"the package of {' or '.join(map(str, unseen))}" if few else "every platform of the release"
+    if skipped or not likely:
+        few = skipped and len(skipped) <= _NAMED
+        target = f"the package of {' or '.join(map(str, skipped))}" if few else "every platform of the release"
         failed = [package for _, package in likely if package is not None and package.outcome is not Outcome.NOT_ASKED]
         if not failed:
-            return f"downloading {what} would settle it"
-        return join_hints((f"downloading {what} may settle it", _hints(failed)))
+            return f"downloading {target} would settle it"
+        return join_hints((f"downloading {target} may settle it", _hints(failed)))
     return _after_failure(tuple(package for _, package in likely if package is not None))
 
 
 def _hints(answers: Iterable[SourceAnswer | PackageFacts]) -> str:
-    return join_hints(answer.hint for answer in answers)
+    return join_hints(result.hint for result in answers)
 
 
 def _for_the_list(evidence: Evidence) -> str:
-    """What settles a hash that only the origin's list of checksums could settle."""
+    """Return a hint for a hash that only the origin's checksum list can verify."""
     failed = [package for _, package in _open_packages(evidence) if package is not None]
     if hints := _hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
@@ -175,7 +174,7 @@ def _for_the_list(evidence: Evidence) -> str:
 
 
 def _after_failure(failed: tuple[PackageFacts, ...]) -> str:
-    """What settles a hash once every package that is open was asked for."""
+    """Return a hint for when every pending package was requested but could not be used."""
     if hints := _hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
     if any(package.outcome is not Outcome.ANSWERED for package in failed):

@@ -1,4 +1,4 @@
-"""Reasons in sentences: what each observation means for a person who has to decide, with its evidence."""
+"""The reasons shown for a verdict, and the text for each kind of observation."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from lockwarden.core.values.signing_keys import SignatureState
 
 
 class Tone(StrEnum):
-    """What a reason does for the hash."""
+    """How a reason bears on the verdict."""
 
     FOR = "for"
     AGAINST = "against"
@@ -80,7 +80,7 @@ class ReasonKind(Enum):
 
 
 class Reason(Struct, frozen=True, kw_only=True):
-    """One sentence of a verdict, and the evidence behind it."""
+    """One statement that explains a verdict, with its supporting evidence."""
 
     kind: ReasonKind = ReasonKind.OTHER
     tone: Tone
@@ -104,22 +104,22 @@ def make_open_reason(
 
 
 def fingerprint_groups(fingerprint: str) -> str:
-    """A fingerprint in groups of four digits, as people compare them."""
+    """Split a fingerprint into groups of four digits, as GnuPG does."""
     return " ".join(fingerprint[start : start + 4] for start in range(0, len(fingerprint), 4))
 
 
 def describe(hash_: Hash, observation: Observation, *, counts: bool, contradiction: str, rule: str = "") -> Reason:
-    """The observation as a reason; `counts` says whether it is enough alone, a contradiction speaks against it.
+    """Convert an observation to a reason.
 
-    `rule` names the rule of the policy that trusts whoever is behind it, if one does.
+    `sufficient` is whether it confirms the hash by itself. `rule` is the policy rule that trusts it, if any.
     """
     tone = Tone.FOR if counts else Tone.AGAINST if contradiction or observation.refused else Tone.NOTE
-    doubt = contradiction or observation.refused
+    caveat = contradiction or observation.refused
     text, evidence = _tell(hash_, observation)
     if rule:
         text = f"{text}; {rule} {_trusts(observation)}"
     return Reason(
-        kind=ReasonKind.OBSERVATION, tone=tone, text=f"{text}; but {doubt}" if doubt else text, evidence=evidence
+        kind=ReasonKind.OBSERVATION, tone=tone, text=f"{text}; but {caveat}" if caveat else text, evidence=evidence
     )
 
 
@@ -142,8 +142,8 @@ def _tell(hash_: Hash, observation: Observation) -> tuple[str, tuple[str, ...]]:
         case ReportedByTrustedMirror():
             return f"the trusted mirror {observation.source} lists it", (_document(observation.document),)
         case ListedByMirror():
-            place = f" for {observation.platform}" if observation.platform else ""
-            return f"{observation.source} claims it{place}, which proves nothing", (_document(observation.document),)
+            suffix = f" for {observation.platform}" if observation.platform else ""
+            return f"{observation.source} claims it{suffix}, which proves nothing", (_document(observation.document),)
         case ComputedLocally():
             return _tell_computed(observation)
         case OtherSignature():
@@ -153,7 +153,7 @@ def _tell(hash_: Hash, observation: Observation) -> tuple[str, tuple[str, ...]]:
 
 
 def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
-    when = f" on {observation.signed_at:%Y-%m-%d}" if observation.signed_at else ""
+    date = f" on {observation.signed_at:%Y-%m-%d}" if observation.signed_at else ""
     match observation.state:
         case SignatureState.GOOD:
             state = "the signature is good"
@@ -161,7 +161,7 @@ def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
             state = f"{observation.state.label}, valid when it signed"
         case _:
             state = observation.state.label
-    text = f"{_place(observation.document, observation.line)} is signed{when} by {observation.key_id}: {state}"
+    text = f"{_place(observation.document, observation.line)} is signed{date} by {observation.key_id}: {state}"
     evidence = [f"key {fingerprint_groups(observation.fingerprint)}"]
     if observation.signing_fingerprint not in {"", observation.fingerprint}:
         evidence.append(f"signing subkey {fingerprint_groups(observation.signing_fingerprint)}")
@@ -170,8 +170,8 @@ def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
 
 
 def _tell_other(observation: OtherSignature) -> tuple[str, tuple[str, ...]]:
-    seen = observation.signature
-    return f"{signature_in_words(seen)}, at {observation.source}", signature_evidence(seen)
+    signature = observation.signature
+    return f"{signature_in_words(signature)}, at {observation.source}", signature_evidence(signature)
 
 
 def _tell_reported(hash_: Hash, observation: ReportedByRegistry) -> tuple[str, tuple[str, ...]]:
@@ -179,24 +179,24 @@ def _tell_reported(hash_: Hash, observation: ReportedByRegistry) -> tuple[str, t
     if observation.shape is ListShape.SUMS:
         name = f" as {observation.file_name}" if observation.file_name else ""
         return f"the origin registry lists it in {_place(observation.document, observation.line)}{name}", evidence
-    where = f" for {observation.platform}" if observation.platform else ""
+    suffix = f" for {observation.platform}" if observation.platform else ""
     unsigned = ", unsigned" if hash_.scheme == "h1" else ""
-    return f"the origin registry reports it in “{observation.shape}”{where}{unsigned}", evidence
+    return f"the origin registry reports it in “{observation.shape}”{suffix}{unsigned}", evidence
 
 
 def _tell_computed(observation: ComputedLocally) -> tuple[str, tuple[str, ...]]:
-    thing = "directory" if observation.basis is Basis.DIRECTORY else "package"
-    text = f"computed here from the {observation.platform} {thing} of {observation.source}"
+    basis = "directory" if observation.basis is Basis.DIRECTORY else "package"
+    text = f"computed here from the {observation.platform} {basis} of {observation.source}"
     if observation.recorded:
         day = "" if observation.computed_on is None else f" on {observation.computed_on:%Y-%m-%d}"
         text = (
-            f"computed{day} from the {observation.platform} {thing} of {observation.source} by whoever made the"
+            f"computed{day} from the {observation.platform} {basis} of {observation.source} by whoever made the"
             " evidence, and not here"
         )
     elif observation.computed_on is not None:
         text = (
             f"computed here on {observation.computed_on:%Y-%m-%d} from bytes with the digest of the"
-            f" {observation.platform} {thing} of {observation.source}, which were not fetched again"
+            f" {observation.platform} {basis} of {observation.source}, which were not fetched again"
         )
     evidence = [observation.location] if observation.location else []
     if observation.package_zh is not None:

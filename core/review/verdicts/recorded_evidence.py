@@ -1,10 +1,8 @@
-"""What an evidence bundle can prove, and what of an audit that rests on one counts.
+"""Limit an audit replayed from an evidence bundle to what the bundle can prove.
 
-Whoever can write the file can write any answer of a registry into it, the keys that it offers included, and any hash of
-a package's content. Two things are left that they cannot make: a signature over a document by a key that the policy
-pins, and a signature over the file by a key that the operator, or the policy for that provider, names. So of a file
-that nobody vouches for, a good signature of a pinned key counts, and nothing else does. Of one that somebody vouches
-for, everything counts as it would where the sources were asked, as recorded then by them.
+A bundle's author can forge any registry response, key or computed hash. They cannot forge a pinned key's signature on a
+document, or a trusted key's signature on the bundle. An untrusted bundle therefore proves only what pinned keys signed.
+A trusted bundle is treated like a live audit at the time of recording.
 """
 
 from __future__ import annotations
@@ -41,24 +39,24 @@ _PACKAGE: Final = "what it holds is the word of whoever made the evidence, which
 
 
 def as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
-    """The audit as one that a bundle has answered: nothing of it was computed here, whatever else is verified again."""
+    """Mark an audit as replayed from a bundle, so that no hash appears to be computed locally."""
 
-    def told(seen: Observation) -> Observation:
-        if not isinstance(seen, ComputedLocally):
-            return seen
-        return replace(seen, recorded=True, computed_on=seen.computed_on or recorded.made)
+    def mark(observation: Observation) -> Observation:
+        if not isinstance(observation, ComputedLocally):
+            return observation
+        return replace(observation, recorded=True, computed_on=observation.computed_on or recorded.made)
 
-    answers = (
-        replace(answer, observations=tuple((hash_, told(seen)) for hash_, seen in answer.observations))
-        for answer in audit.source_answers
+    results = (
+        replace(result, observations=tuple((hash_, mark(observation)) for hash_, observation in result.observations))
+        for result in audit.source_answers
     )
-    return replace(audit, source_answers=tuple(answers), recorded=recorded)
+    return replace(audit, source_answers=tuple(results), recorded=recorded)
 
 
 def limited(audit: Audit, policy: Policy, now: datetime) -> Audit:
-    """The audit as far as its evidence can prove anything under a policy, whose keys' windows are judged at `now`.
+    """Reject the evidence that an untrusted bundle cannot prove. Key expiry is checked at `now`.
 
-    One that rests on no bundle, or on one that somebody vouches for, is as it was.
+    Live audits and trusted bundles keep all of their evidence.
     """
     recorded = audit.recorded
     if recorded is None or recorded.vouched:
@@ -67,19 +65,18 @@ def limited(audit: Audit, policy: Policy, now: datetime) -> Audit:
         signer = f"{key.owner or 'the key'} of {key.rule}"
         return replace(audit, recorded=replace(recorded, signer=signer, doubt=""))
     pinned = frozenset(trusted_key.fingerprint for trusted_key in policy.keys_for(audit.address))
-    answers = tuple(_limited(answer, pinned, recorded) for answer in audit.source_answers)
-    return replace(audit, source_answers=(*answers, *_left_out(audit, recorded)))
+    results = tuple(_limited(result, pinned, recorded) for result in audit.source_answers)
+    return replace(audit, source_answers=(*results, *_left_out(audit, recorded)))
 
 
 def _left_out(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceAnswer]:
-    """The origin registry, where the bundle does not have it among those that were asked.
+    """Yield a failed origin result if the bundle has none.
 
-    That is its maker's word, too. Whoever asked nobody else, so that what a mirror gives out counts by itself, has to
-    be somebody who is believed.
+    Otherwise an untrusted author could omit the origin to make a mirror's packages confirm hashes.
     """
     if audit.origin is None:
-        taken = {answer.source.id for answer in audit.source_answers}
-        name = next(each for each in (DIRECT, f"{DIRECT} (not recorded)") if each not in taken)
+        source_ids = {result.source.id for result in audit.source_answers}
+        name = next(candidate for candidate in (DIRECT, f"{DIRECT} (not recorded)") if candidate not in source_ids)
         source = SourceRef(id=name, kind=SourceKind.DIRECT, location="origin registries")
         yield SourceAnswer(
             source=source,
@@ -90,7 +87,7 @@ def _left_out(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceAnswer
 
 
 def _signer(recorded: RecordedEvidence, policy: Policy, audit: Audit, now: datetime) -> OtherKey | None:
-    """The key of the policy that signed the bundle, and whose signatures count for the provider."""
+    """Return the policy key that signed the bundle, if it is valid and trusted for the provider."""
     for key in policy.other_keys_for(audit.address):
         signed = key.scheme is SignatureScheme.SSHSIG and key.fingerprint == recorded.fingerprint
         if signed and recorded.fingerprint and (key.not_after is None or now <= key.not_after):
@@ -99,21 +96,27 @@ def _signer(recorded: RecordedEvidence, policy: Policy, audit: Audit, now: datet
 
 
 def _limited(answer: SourceAnswer, pinned: Collection[str], recorded: RecordedEvidence) -> SourceAnswer:
-    observations = tuple((hash_, _marked(seen, pinned)) for hash_, seen in answer.observations)
-    if not any(seen.vouches for _, seen in observations):
-        unheard = answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
+    observations = tuple((hash_, _marked(observation, pinned)) for hash_, observation in answer.observations)
+    if not any(observation.vouches for _, observation in observations):
+        unavailable = answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
         return replace(
             answer,
-            outcome=answer.outcome if unheard else Outcome.NO_ANSWER,
-            detail=answer.detail if unheard else f"what the evidence says counts for nothing, since {recorded.doubt}",
-            hint=answer.hint if unheard else HOW_TO_VOUCH,
+            outcome=answer.outcome if unavailable else Outcome.NO_ANSWER,
+            detail=answer.detail
+            if unavailable
+            else f"what the evidence says counts for nothing, since {recorded.doubt}",
+            hint=answer.hint if unavailable else HOW_TO_VOUCH,
             observations=observations,
             packages=tuple(map(_unproven, answer.packages)),
             lists=(),
             absent=frozenset(),
             unlisted=None,
         )
-    signed = frozenset(seen.document.sha256 for _, seen in observations if isinstance(seen, SignedBy) and seen.vouches)
+    signed = frozenset(
+        observation.document.sha256
+        for _, observation in observations
+        if isinstance(observation, SignedBy) and observation.vouches
+    )
     return replace(
         answer,
         observations=observations,
@@ -124,12 +127,12 @@ def _limited(answer: SourceAnswer, pinned: Collection[str], recorded: RecordedEv
 
 
 def _marked(seen: Observation, pinned: Collection[str]) -> Observation:
-    """The observation, refused unless it is a good signature of a pinned key."""
+    """Mark the observation as refused unless it is an accepted signature by a pinned key."""
     if seen.refused or (isinstance(seen, SignedBy) and seen.vouches and seen.fingerprint in pinned):
         return seen
     if isinstance(
         seen, OtherSignature
-    ):  # the policy's own keys verify it again, and it never counts without the origin
+    ):  # verified again with the policy's keys, and never sufficient without the origin
         return seen
     return replace(seen, refused=_REFUSED)
 
@@ -147,16 +150,16 @@ def _unproven(package: PackageFacts) -> PackageFacts:
 
 
 def _lists(lists: Iterable[HashList], pinned: Collection[str], signed: Collection[str]) -> Iterator[HashList]:
-    """Those of which a pinned key has signed every document."""
+    """Yield the lists whose documents are all signed by a pinned key."""
     for hash_list in lists:
         if hash_list.documents and all(document.sha256 in signed for document in hash_list.documents):
             yield replace(hash_list, signers=hash_list.signers & frozenset(pinned))
 
 
 def resting_on(recorded: RecordedEvidence, counted: Collection[Observation]) -> Reason:
-    """What a verdict rests on that a bundle told, where `counted` are the observations that count."""
+    """Build the note that a verdict comes from a bundle. `accepted` are the confirming observations."""
     signed = any(isinstance(observation, SignedBy | OtherSignature) for observation in counted)
-    again = "; its signature was verified again here" if signed else ""
+    suffix = "; its signature was verified again here" if signed else ""
     return Reason(
-        kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded on {recorded.when}, by {recorded.maker}{again}"
+        kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded on {recorded.when}, by {recorded.maker}{suffix}"
     )

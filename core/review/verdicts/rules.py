@@ -1,7 +1,7 @@
-"""Verdicts: what an audit means for one hash, with the ordered reasons that led there.
+"""Decide the verdict for one hash.
 
-Two rules hold for all of it: one observation more never makes the verdict worse for the hash it is about, and a source
-that stays silent never makes one better. Both are property tests.
+Property tests enforce two invariants: an additional observation never worsens its hash's verdict, and an unavailable
+source never improves a verdict.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH, Hash
 
 
 class Verdict(StrEnum):
-    """What is known of one hash of the review. The first four are of locked hashes, the last two of others."""
+    """The result for one hash. `new` and `offered` apply to hashes that are not locked, the others to locked ones."""
 
     DISOWNED = "disowned"
     UNEXPLAINED = "unexplained"
@@ -33,91 +33,91 @@ class Verdict(StrEnum):
 
     @property
     def is_finding(self) -> bool:
-        """Whether the verdict objects to the lock file, so that no bulk approval may ever cover it."""
+        """Whether the verdict reports a problem. Findings are never approved in bulk."""
         return self in {Verdict.DISOWNED, Verdict.UNEXPLAINED}
 
 
 class Judgement(Struct, frozen=True, kw_only=True):
-    """A verdict and the reasons that produced it, the deciding ones first."""
+    """A verdict and its reasons, most decisive first."""
 
     verdict: Verdict
     reasons: tuple[Reason, ...]
     beyond_the_client: bool = False
-    """It is new by a signature that no client reads, and that a rule of the policy lets count."""
+    """Whether the hash is `new` only because of a trusted signature that Terraform and OpenTofu do not read."""
 
 
 def judge_locked(hash_: Hash, evidence: Evidence) -> Judgement:
-    """The verdict on a hash that the lock file holds.
+    """Return the verdict for a hash in the lock file.
 
-    `confirmed` says that some source vouches, never that the package is harmless.
+    `confirmed` means that a source authenticates the hash. It does not prove that the package is safe.
     """
-    judgement = _judged_locked(hash_, evidence)
-    return _with_record(judgement, hash_, evidence)
+    evaluation = _judged_locked(hash_, evidence)
+    return _with_record(evaluation, hash_, evidence)
 
 
 def _judged_locked(hash_: Hash, evidence: Evidence) -> Judgement:
     if hash_.flaw:
         return _never_matches(hash_, evidence)
-    told = _told(hash_, evidence)
+    observed = _told(hash_, evidence)
     if evidence.confirms(hash_):
-        return Judgement(verdict=Verdict.CONFIRMED, reasons=told)
+        return Judgement(verdict=Verdict.CONFIRMED, reasons=observed)
     if is_disowned(hash_, evidence):
         return Judgement(
-            verdict=Verdict.DISOWNED, reasons=(why_disowned(hash_, evidence), *told, _advice(hash_, evidence))
+            verdict=Verdict.DISOWNED, reasons=(why_disowned(hash_, evidence), *observed, _advice(hash_, evidence))
         )
-    questions = open_questions(hash_, evidence)
-    if questions:
-        settle = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=what_settles(hash_, evidence))
-        return Judgement(verdict=Verdict.UNCHECKED, reasons=(*told, *questions, settle))
-    nobody = Reason(kind=ReasonKind.NO_EVIDENCE, tone=Tone.AGAINST, text=_nobody(hash_, evidence))
-    return Judgement(verdict=Verdict.UNEXPLAINED, reasons=(nobody, *told, _advice(hash_, evidence)))
+    pending = open_questions(hash_, evidence)
+    if pending:
+        hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=what_settles(hash_, evidence))
+        return Judgement(verdict=Verdict.UNCHECKED, reasons=(*observed, *pending, hint))
+    no_evidence = Reason(kind=ReasonKind.NO_EVIDENCE, tone=Tone.AGAINST, text=_nobody(hash_, evidence))
+    return Judgement(verdict=Verdict.UNEXPLAINED, reasons=(no_evidence, *observed, _advice(hash_, evidence)))
 
 
 def _with_record(judgement: Judgement, hash_: Hash, evidence: Evidence) -> Judgement:
-    """The judgement with a last reason that says on which record it rests, and how old that is."""
+    """Append the evidence bundle's author and age, if the audit came from one."""
     recorded = evidence.audit.recorded
     if recorded is None:
         return judgement
-    rests = resting_on(
+    note = resting_on(
         recorded, [observation for observation in evidence.observations(hash_) if evidence.counts(hash_, observation)]
     )
-    return replace(judgement, reasons=(*judgement.reasons, rests))
+    return replace(judgement, reasons=(*judgement.reasons, note))
 
 
 def _never_matches(hash_: Hash, evidence: Evidence) -> Judgement:
-    """Of a scheme that the clients know, nothing is left to check. Another may be a newer client's."""
-    known = hash_.scheme in PREFERRED_SCHEMES
-    advice = "drop it" if known else "drop it unless a newer client is meant to read it"
-    flaw = Reason(kind=ReasonKind.MALFORMED_HASH, tone=Tone.AGAINST if known else Tone.OPEN, text=hash_.flaw)
+    """A malformed `h1` or `zh` is unexplained. An unknown scheme is unchecked, since a newer client may use it."""
+    is_known_scheme = hash_.scheme in PREFERRED_SCHEMES
+    action = "drop it" if is_known_scheme else "drop it unless a newer client is meant to read it"
+    flaw = Reason(kind=ReasonKind.MALFORMED_HASH, tone=Tone.AGAINST if is_known_scheme else Tone.OPEN, text=hash_.flaw)
     return Judgement(
-        verdict=Verdict.UNEXPLAINED if known else Verdict.UNCHECKED,
+        verdict=Verdict.UNEXPLAINED if is_known_scheme else Verdict.UNCHECKED,
         reasons=(
             flaw,
             *_told(hash_, evidence),
-            Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=f"it protects nothing; {advice}"),
+            Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=f"it protects nothing; {action}"),
         ),
     )
 
 
 def judge_unlocked(hash_: Hash, evidence: Evidence, *, recorded: str) -> Judgement:
-    """The verdict on a hash that some source offers and the lock file lacks.
+    """Return the verdict for an observed hash that is not in the lock file.
 
-    `recorded` is the reason why the client would record it, empty when it would not.
+    `recorded` is why the client would record the hash, or empty if it would not.
     """
     return _with_record(_judged_unlocked(hash_, evidence, recorded), hash_, evidence)
 
 
 def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgement:
-    told = _told(hash_, evidence)
-    objection = _objection(hash_, evidence)
-    if recorded and not objection:
+    observed = _told(hash_, evidence)
+    blocker = _objection(hash_, evidence)
+    if recorded and not blocker:
         return Judgement(
             verdict=Verdict.NEW,
             reasons=(
                 Reason(
                     kind=ReasonKind.CLIENT_WOULD_RECORD, tone=Tone.FOR, text=f"a client would record it: {recorded}"
                 ),
-                *told,
+                *observed,
             ),
         )
     if recorded:
@@ -127,24 +127,24 @@ def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgemen
                 Reason(
                     kind=ReasonKind.CLIENT_WOULD_RECORD,
                     tone=Tone.AGAINST,
-                    text=f"a client would record it, but {objection}",
+                    text=f"a client would record it, but {blocker}",
                 ),
-                *told,
+                *observed,
             ),
         )
-    signature = None if objection else evidence.signed_beyond_the_client(hash_)
+    signature = None if blocker else evidence.signed_beyond_the_client(hash_)
     if signature is not None:
-        seen = signature.signature
-        text = f"{seen.rule} names the signer, {seen.signer.name}; no client would record it by this signature"
+        verified = signature.signature
+        text = f"{verified.rule} names the signer, {verified.signer.name}; no client would record it by this signature"
         return Judgement(
             verdict=Verdict.NEW,
-            reasons=(Reason(kind=ReasonKind.TRUSTED_SIGNER, tone=Tone.FOR, text=text), *told),
+            reasons=(Reason(kind=ReasonKind.TRUSTED_SIGNER, tone=Tone.FOR, text=text), *observed),
             beyond_the_client=True,
         )
-    why = objection or "the selection rule does not record it: nothing that the client trusts stands behind it here"
-    tone = Tone.AGAINST if objection else Tone.NOTE
+    reason = blocker or "the selection rule does not record it: nothing that the client trusts stands behind it here"
+    tone = Tone.AGAINST if blocker else Tone.NOTE
     return Judgement(
-        verdict=Verdict.OFFERED, reasons=(Reason(kind=ReasonKind.NOT_SELECTED, tone=tone, text=why), *told)
+        verdict=Verdict.OFFERED, reasons=(Reason(kind=ReasonKind.NOT_SELECTED, tone=tone, text=reason), *observed)
     )
 
 
@@ -164,15 +164,17 @@ def _told(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
 
 
 def _objection(hash_: Hash, evidence: Evidence) -> str:
-    """Why a hash that is not locked should not be taken by itself, whatever a client would do."""
+    """Return why an unlocked hash must not be added automatically, even if a client would add it."""
     if hash_.flaw:
         return hash_.flaw
-    seen = evidence.observations(hash_)
+    observations = evidence.observations(hash_)
     if evidence.confirms(hash_):
         return ""
-    reports = [each for each in seen if isinstance(each, ReportedByRegistry) and each.vouches]
-    # What a mirror gives out says nothing against what the registry itself reports: else its silence would help.
-    for observation in reports or seen:
+    reports = [
+        candidate for candidate in observations if isinstance(candidate, ReportedByRegistry) and candidate.vouches
+    ]
+    # A mirror must not discredit the registry's report, or its outage would improve the verdict.
+    for observation in reports or observations:
         if contradiction := evidence.contradiction(hash_, observation):
             return contradiction
     if is_disowned(hash_, evidence):
@@ -181,8 +183,8 @@ def _objection(hash_: Hash, evidence: Evidence) -> str:
         return f"no list of checksums of {evidence.origin_name} has it"
     if reports:
         return evidence.report_doubt
-    if refusals := _refusals(hash_, evidence):
-        return f"what speaks for it does not count: {refusals}"
+    if rejections := _refusals(hash_, evidence):
+        return f"what speaks for it does not count: {rejections}"
     if evidence.decided:
         return f"nothing of {' or '.join(evidence.authorities) or 'the mirror that the policy trusts'} confirms it"
     return ""
@@ -195,12 +197,12 @@ def _refusals(hash_: Hash, evidence: Evidence) -> str:
 
 
 def _nobody(hash_: Hash, evidence: Evidence) -> str:
-    if refusals := _refusals(hash_, evidence):
-        return f"nothing that speaks for it counts: {refusals}"
+    if rejections := _refusals(hash_, evidence):
+        return f"nothing that speaks for it counts: {rejections}"
     if evidence.mirror_answered:
         first, *others = evidence.authorities
-        who = f"neither {' nor '.join([first, *others])} has a" if others else f"{first} has no"
-        return f"{who} package of {evidence.release} with this hash"
+        subject = f"neither {' nor '.join([first, *others])} has a" if others else f"{first} has no"
+        return f"{subject} package of {evidence.release} with this hash"
     if not evidence.origin_decides:
         return f"{evidence.origin_name} does not know {evidence.release}, and no other source has such a package"
     if evidence.trusted_keys and hash_.scheme == H1:
@@ -218,14 +220,14 @@ def _nobody(hash_: Hash, evidence: Evidence) -> str:
 def _advice(hash_: Hash, evidence: Evidence) -> Reason:
     mirrors = sorted(
         {
-            o.source
-            for o in evidence.observations(hash_)
-            if evidence.origin is None or o.source != evidence.origin.source.id
+            observation.source
+            for observation in evidence.observations(hash_)
+            if evidence.origin is None or observation.source != evidence.origin.source.id
         }
     )
     if evidence.origin is not None and evidence.origin.outcome is Outcome.NOT_THERE:
-        remedy = evidence.origin.hint or "check the address and the version"
-        text = remedy + f"; a hash of a release that {evidence.origin_name} does not have need not be a wrong one"
+        hint = evidence.origin.hint or "check the address and the version"
+        text = hint + f"; a hash of a release that {evidence.origin_name} does not have need not be a wrong one"
     elif mirrors:
         text = f"drop it, or ask who runs {', '.join(mirrors)} why the package differs from the origin's"
     else:

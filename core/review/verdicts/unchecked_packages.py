@@ -1,4 +1,4 @@
-"""Packages that could still vouch for a hash: of which platforms, and why they have not."""
+"""Find the packages that were not hashed and could still confirm a hash."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lockwarden.core.values.platforms import Platform, by_popularity
 
 
 def open_at_mirror(answer: SourceAnswer) -> Iterator[Reason]:
-    """What is open at a mirror. Nothing is at one that answered that it does not have the release."""
+    """Yield the mirror's incomplete checks. A "not found" response is conclusive and yields none."""
     if answer.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
         yield not_heard(answer.source.id, answer)
     elif answer.outcome is Outcome.ANSWERED:
@@ -20,15 +20,13 @@ def open_at_mirror(answer: SourceAnswer) -> Iterator[Reason]:
 
 
 def not_heard(name: str, answer: SourceAnswer) -> Reason:
-    """That a source was not asked, or did not answer, and why."""
-    what = "was not asked" if answer.outcome is Outcome.NOT_ASKED else "did not answer"
+    state = "was not asked" if answer.outcome is Outcome.NOT_ASKED else "did not answer"
     kind = ReasonKind.SOURCE_NOT_QUERIED if answer.outcome is Outcome.NOT_ASKED else ReasonKind.SOURCE_FAILED
-    text = f"{name} {what}: {answer.detail}" if answer.detail else f"{name} {what}"
+    text = f"{name} {state}: {answer.detail}" if answer.detail else f"{name} {state}"
     return make_open_reason(kind, text, source=name, cause=answer.cause)
 
 
 def unsettled(answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset()) -> Iterator[Reason]:
-    """Why the open packages are open."""
     if answer.platforms is None:
         yield make_open_reason(
             ReasonKind.PLATFORMS_UNKNOWN, f"{answer.source.id} does not say which platforms the release has"
@@ -56,33 +54,35 @@ def unsettled(answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset())
 def open_packages(
     answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset()
 ) -> tuple[tuple[Platform, PackageFacts | None], ...]:
-    """Platforms of the release whose package was not hashed, nor is absent or `hopeless`; the likeliest first.
+    """Return the platforms that were not hashed and are neither absent nor `excluded`, most popular first.
 
-    The answer that a package is not there settles nothing where a list names it: it also hides what one may not see.
+    "Not found" is inconclusive for a listed package, because servers also use it to hide private files.
     """
-    settled = hopeless | answer.absent
-    settled |= {
+    done = hopeless | answer.absent
+    done |= {
         observation.platform
         for _, observation in answer.observations
         if isinstance(observation, ComputedLocally) and observation.vouches
     }
-    left = sorted((answer.platforms or frozenset()) - settled, key=by_popularity)
-    return tuple((platform, answer.package(platform)) for platform in left)
+    remaining = sorted((answer.platforms or frozenset()) - done, key=by_popularity)
+    return tuple((platform, answer.package(platform)) for platform in remaining)
 
 
 def hopeless(audit: Audit) -> frozenset[Platform]:
-    """Platforms whose archives the origin names without any signature that counts over one of them.
+    """Return the platforms whose archives the origin lists without an accepted signature.
 
-    Where only signatures of pinned keys count, no download makes such a package vouch for anything.
+    With pinned keys, downloading these packages cannot confirm any hash.
     """
-    named: set[Platform] = set()
+    listed: set[Platform] = set()
     signed: set[Platform] = set()
-    for hash_, seen in audit.observations.items():
+    for hash_, observations in audit.observations.items():
         if hash_.scheme != ZH:
             continue
-        by_origin = [observation for observation in seen if isinstance(observation, SignedBy | ReportedByRegistry)]
+        by_origin = [
+            observation for observation in observations if isinstance(observation, SignedBy | ReportedByRegistry)
+        ]
         platforms = {observation.platform for observation in by_origin if observation.platform is not None}
-        named |= platforms
+        listed |= platforms
         if any(isinstance(observation, SignedBy) and observation.vouches for observation in by_origin):
             signed |= platforms
-    return frozenset(named - signed)
+    return frozenset(listed - signed)
