@@ -1,7 +1,7 @@
-"""Reads a file of recorded approvals: from its bytes to records, or to everything that is wrong with it.
+"""Parse the approvals file.
 
-A record takes away an objection, so nothing in it is passed over, and a record that could never hold is refused. What
-a signature over the file needs stands once, in a block of its own::
+An approval suppresses a finding, so parsing is strict: unknown settings and records that could never be valid are
+errors. Signing metadata goes in a single `document` block::
 
     document {
       serial = 7
@@ -44,7 +44,7 @@ LONGEST_SIGNER: Final = 256
 
 _KINDS: Final[Mapping[str, BlockKind]] = {
     APPROVAL: BlockKind(
-        label="the address of the provider",
+        label="the provider address",
         settings=("version", "hashes", "verdict", "signed_by", "by", "at", "reason", "until", "platform"),
     ),
     DOCUMENT: BlockKind(label="", settings=("serial", "signer")),
@@ -82,13 +82,13 @@ def read_approvals(data: bytes, *, path: str) -> Approvals:
 def _document(block: BlockReader, before: list[BlockReader]) -> tuple[int, str]:
     if before:
         block.diagnostics.add(
-            block.line, f"the document is spoken of on line {before[0].line} already", hint="keep one of the two"
+            block.line,
+            f"duplicate `document` block (first defined on line {before[0].line})",
+            hint="remove one of the blocks",
         )
     serial, signer = block.whole("serial", required=True), block.text("signer")
     if signer is not None and (len(signer.value) > LONGEST_SIGNER or not signer.value.isprintable()):
-        block.diagnostics.add(
-            signer.line, f"the signer is named by at most {LONGEST_SIGNER} characters, all of which can be printed"
-        )
+        block.diagnostics.add(signer.line, f"`signer` must be at most {LONGEST_SIGNER} printable characters")
     return serial or 0, signer.value if signer else ""
 
 
@@ -113,8 +113,8 @@ class _Reader:
         if at is not None and until is not None and until < at.date():
             block.diagnostics.add(
                 block.line_of("until"),
-                f"the record ends on {until}, before it was made",
-                hint="correct the year, or remove the record",
+                f"the approval expires on {until}, before it was created",
+                hint="correct `until` or remove the approval",
             )
         if address is None or version is None or verdict is None or by is None or at is None or reason is None:
             return None
@@ -150,14 +150,16 @@ class _Reader:
 def _address(text: str) -> ProviderAddress:
     address = ProviderAddress.parse(text)
     if text.count("/") < 2:
-        raise InputError(f"{shown_name(text)} has no host", hint=f"write the whole address, such as {address}")
+        raise InputError(
+            f"{shown_name(text)} has no registry hostname", hint=f"use the full provider address, for example {address}"
+        )
     return address
 
 
 def _hash(text: str) -> Hash:
     hash_ = Hash.parse(text)
     if hash_.flaw:
-        raise InputError(hash_.flaw, hint="write the whole hash as the lock file has it")
+        raise InputError(hash_.flaw, hint="copy the full hash from the lock file")
     return hash_
 
 
@@ -167,7 +169,9 @@ def _time(text: str) -> datetime:
             return datetime.fromisoformat(text).astimezone(UTC)
     except (ValueError, OverflowError):
         pass
-    raise InputError(f"{shown_name(text)} is not a time", hint="write it in UTC, such as 2026-11-28T05:00:00Z")
+    raise InputError(
+        f"{shown_name(text)} is not a valid timestamp", hint="use RFC 3339 format, for example 2026-11-28T05:00:00Z"
+    )
 
 
 def _day(text: str) -> date:
@@ -176,4 +180,7 @@ def _day(text: str) -> date:
             return date.fromisoformat(text)
     except ValueError:
         pass
-    raise InputError(f"{shown_name(text)} is not a day", hint="write it as 2027-01-31; it is the last day in UTC")
+    raise InputError(
+        f"{shown_name(text)} is not a valid date",
+        hint="give the last valid day (UTC) as YYYY-MM-DD, for example 2027-01-31",
+    )

@@ -16,8 +16,8 @@ from lockwarden.core.hcl.writing import NamedValue, appended, block_text
 from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError
 
 HEADER: Final = """\
-# Hashes that a person accepts although nothing vouches for them, each for one version of one provider.
-# Lockwarden writes a record when you record an approval; to withdraw it, remove its block.
+# Manually approved hashes. Each approval applies to one version of one provider.
+# Lockwarden adds a block when you record an approval. To revoke an approval, remove its block.
 """
 
 
@@ -46,7 +46,7 @@ def with_approval(approvals: Approvals, approval: Approval) -> bytes:
         after = read_approvals(data, path=path)
     except ApprovalsError as error:
         raise OwnFileEditError(
-            f"{path} cannot get this record: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
+            f"cannot add the approval to {path}: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
         ) from error
     added = [replace(record, path="", line=0) for record in after.records[len(before.records) :]]
     records_preserved = after.records[: len(before.records)] == before.records and data.startswith(approvals.data)
@@ -56,5 +56,7 @@ def with_approval(approvals: Approvals, approval: Approval) -> bytes:
         or not metadata_preserved
         or added != [replace(approval, path="", line=0, at=timestamp, signature=None)]
     ):
-        raise OwnFileEditError(f"{path} would not say exactly this record and what it said before")
+        raise OwnFileEditError(
+            f"cannot add the approval to {path}: the edited file would not contain the expected records"
+        )
     return data

@@ -30,13 +30,13 @@ def with_serial(approvals: Approvals, serial: int, signer: str) -> bytes:
         before, after = (read_approvals(content, path=path) for content in (approvals.data, data))
     except ApprovalsError as error:
         raise OwnFileEditError(
-            f"{path} cannot get a serial number: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
+            f"cannot set the serial number in {path}: {error.diagnostics[0].message}", hint=error.diagnostics[0].hint
         ) from error
     records_preserved = [*map(_anywhere, before.records)] == [*map(_anywhere, after.records)]
     if not records_preserved or (after.serial, after.signer) != (serial, signer):
         raise OwnFileEditError(
-            f"{path} would not say exactly what it said before, with the serial number {serial}",
-            hint=f"write the block {DOCUMENT} in lines of its own: serial = {serial}",
+            f"cannot safely set the serial number in {path} to {serial}",
+            hint=f"put the `{DOCUMENT}` block on its own lines and set `serial = {serial}`",
         )
     return data
 

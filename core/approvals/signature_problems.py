@@ -14,7 +14,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState
 
-SIGN: Final[str] = Hint("lockwarden approve-sign", Action.SIGN_APPROVALS)
+SIGN: Final[str] = Hint("`lockwarden approve-sign`", Action.SIGN_APPROVALS)
 _MOST_LINES: Final = 3
 
 
@@ -25,15 +25,15 @@ def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: P
         yield Problem(
             code=ProblemCode.APPROVALS_REPLAYED,
             severity=Severity.ERROR,
-            message=f"the signature over {path} counts for nothing: {verdict.replayed}",
-            hint="take in what the base has, look at what remains, and sign again: " + SIGN,
+            message=f"the signature on {path} is not accepted: {verdict.replayed}",
+            hint="merge the base branch, review the approvals, then sign them again with " + SIGN,
         )
     elif verdict.age_unknown:
         yield Problem(
             code=ProblemCode.APPROVALS_AGE_UNKNOWN,
             severity=Severity.WARNING,
-            message=f"the signature over {path} counts for nothing: {verdict.age_unknown}",
-            hint="fetch the whole history: git fetch --unshallow; in CI, check out without a depth",
+            message=f"the signature on {path} is not accepted: {verdict.age_unknown}",
+            hint="run `git fetch --unshallow`. In CI, check out the full history",
         )
     elif not verdict.counts:
         yield _not_good(verdict, path)
@@ -42,7 +42,7 @@ def signature_problems(verdict: DocumentVerdict, approvals: Approvals, policy: P
 
 
 def _not_good(verdict: DocumentVerdict, path: str) -> Problem:
-    signer_suffix = f" by {verdict.who}" if verdict.who else ""
+    signer_suffix = f" (signer: {verdict.who})" if verdict.who else ""
     code, severity, summary, hint = _told(verdict)
     return Problem(
         code=code, severity=severity, message=f"{summary} {path}{signer_suffix}: {verdict.detail}", hint=hint
@@ -52,29 +52,29 @@ def _not_good(verdict: DocumentVerdict, path: str) -> Problem:
 def _told(verdict: DocumentVerdict) -> tuple[ProblemCode, Severity, str, str]:
     match verdict.state:
         case EvidenceState.BAD:
-            hint = "whoever signs looks at what it says now, and signs again: " + SIGN
-            return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature over", hint
+            hint = "have a trusted signer review the file and sign it again with " + SIGN
+            return ProblemCode.APPROVALS_SIGNATURE_BAD, Severity.ERROR, "bad signature on", hint
         case EvidenceState.UNSUPPORTED:
             code = ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED
             return (
                 code,
                 Severity.WARNING,
-                "not checked is the signature over",
-                "sign it with another kind of key",
+                "cannot verify the signature on",
+                "sign the file with a different key type",
             )
         case EvidenceState.NO_KNOWN_KEY:
             code = ProblemCode.APPROVALS_SIGNER_UNKNOWN
-            hint = "where it is the right one, name it in the policy, in a change of its own"
-            return code, Severity.NOTE, "nobody known has signed", hint
+            hint = "if you trust this key, add it to the policy in a separate change"
+            return code, Severity.NOTE, "an unknown key signed", hint
         case EvidenceState.KEY_REVOKED:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
-            return code, Severity.ERROR, "a revoked key has signed", "have it signed by another key"
+            return code, Severity.ERROR, "a revoked key signed", "sign the file with a different key"
         case EvidenceState.KEY_EXPIRED | EvidenceState.KEY_NOT_YET_VALID:
             code = ProblemCode.APPROVALS_SIGNER_NOT_VALID
-            return code, Severity.WARNING, "a key that is not valid now has signed", "have it signed by a valid key"
+            return code, Severity.WARNING, "a key that is not currently valid signed", "sign the file with a valid key"
         case _:
             code = ProblemCode.APPROVALS_SIGNATURE_UNUSABLE
-            return code, Severity.ERROR, "no usable signature is over", "sign it again: " + SIGN
+            return code, Severity.ERROR, "unusable signature on", "sign the file again with " + SIGN
 
 
 def _void_lines(policy: Policy) -> Iterator[Problem]:
@@ -87,8 +87,8 @@ def _void_lines(policy: Policy) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.ALLOWED_SIGNERS_VOID,
             severity=Severity.NOTE,
-            message=f"lines of {layer.allowed_signers.path} let nobody sign: {details}{more}",
-            hint="mend them, or remove them",
+            message=f"ignored lines in {layer.allowed_signers.path}: {details}{more}",
+            hint="fix or remove these lines",
         )
 
 
@@ -97,19 +97,19 @@ def signed_note(verdict: DocumentVerdict, approvals: Approvals, base: str) -> Pr
     return Problem(
         code=ProblemCode.APPROVALS_SIGNED,
         severity=Severity.NOTE,
-        message=f"approvals that come with this change count: {approvals.path} is signed by {verdict.who}, serial"
-        f" {verdict.serial}, and the policy of {base} names that key",
-        hint="read who approved what; a record counts for exactly the hashes that it names",
+        message=f"the approvals in this change apply: {approvals.path} (serial {verdict.serial}) is signed by "
+        f"{verdict.who}, which the policy at {base} trusts",
+        hint="review the approvals. Each applies only to the hashes it lists",
     )
 
 
 def unsigned_warning(approvals: Approvals, ignored: int, policy: Policy) -> Problem:
     """Report approvals that are ignored because the policy requires a signature."""
     rule = next((layer.path for layer in policy.each if layer.approvals_signed), policy.path)
-    records = "1 record" if ignored == 1 else f"{ignored} records"
+    records = "1 approval" if ignored == 1 else f"{ignored} approvals"
     return Problem(
         code=ProblemCode.APPROVALS_NOT_SIGNED,
         severity=Severity.WARNING,
-        message=f"{records} in {approvals.path} count for nothing: {rule} wants them signed by a key that it names",
-        hint="whoever may sign them does: " + SIGN,
+        message=f"ignored {records} in {approvals.path}: {rule} requires a signature from a trusted key",
+        hint="have a trusted signer sign the file with " + SIGN,
     )

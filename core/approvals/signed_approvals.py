@@ -67,7 +67,7 @@ def judge_signature(
         _look_into(parsed, approvals.data)
         rules = tuple(_trusts(parsed, approvals, layer, now) for layer in policy.each)
         if not approvals.serial:
-            reason = "the file has no serial number, so that it could be of any age"
+            reason = "the file has no serial number, so it could be a replay of an older version"
             raise _RefusedError(EvidenceState.SOMETHING_ELSE, reason)
     except MalformedError as error:
         return approvals, _verdict(parsed, EvidenceState.MALFORMED, error.message, approvals)
@@ -86,7 +86,7 @@ def _verdict(read: _Read | None, state: EvidenceState, detail: str, approvals: A
     if isinstance(read, SshSignature):
         scheme, signer = SignatureScheme.SSHSIG, read.key.fingerprint
     elif read is not None:
-        scheme, signer = SignatureScheme(read.scheme), f"a key with the ID {MinisignKey(read.id, b'').number}"
+        scheme, signer = SignatureScheme(read.scheme), f"key ID {MinisignKey(read.id, b'').number}"
     else:
         return DocumentVerdict(state=state, detail=detail, serial=approvals.serial)
     return DocumentVerdict(state=state, scheme=scheme, signer=signer, detail=detail, serial=approvals.serial)
@@ -101,7 +101,7 @@ def _read(signature: bytes) -> _Read:
         return read_ssh_signature(text)
     if text.startswith(UNTRUSTED):
         return read_minisign_signature(text)
-    raise MalformedError("it is no signature of SSH, minisign or signify")
+    raise MalformedError("not an SSH, minisign or signify signature")
 
 
 def _look_into(read: _Read, document: bytes) -> None:
@@ -109,12 +109,12 @@ def _look_into(read: _Read, document: bytes) -> None:
     if not isinstance(read, SshSignature):
         return
     if read.namespace != NAMESPACE:
-        reason = f"it is a signature for “{read.namespace}”, and approvals are signed for “{NAMESPACE}”"
+        reason = f"the signature namespace is “{read.namespace}”, expected “{NAMESPACE}”"
         raise _RefusedError(EvidenceState.SOMETHING_ELSE, reason)
     if not is_good_ssh(read, document):
-        raise _RefusedError(EvidenceState.BAD, "the file is not the one that was signed")
+        raise _RefusedError(EvidenceState.BAD, "the file does not match the signature")
     if not touched(read):
-        raise _RefusedError(EvidenceState.UNSUPPORTED, "it was made by a security key that nobody touched")
+        raise _RefusedError(EvidenceState.UNSUPPORTED, "the security key signed without confirming user presence")
 
 
 def _trusts(read: _Read, approvals: Approvals, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
@@ -127,7 +127,7 @@ def _trusts(read: _Read, approvals: Approvals, policy: Policy, now: datetime) ->
 def _ssh_trusts(read: SshSignature, signer: str, policy: Policy, now: datetime) -> tuple[_Trust, ...]:
     fingerprint = read.key.fingerprint
     if fingerprint in policy.revoked_signers:
-        raise _RefusedError(EvidenceState.KEY_REVOKED, f"{policy.path} names the key as revoked")
+        raise _RefusedError(EvidenceState.KEY_REVOKED, f"the key is revoked in {policy.path}")
     keys = [key for key in policy.other_keys if key.scheme is SignatureScheme.SSHSIG and key.fingerprint == fingerprint]
     accepted: list[_Trust] = []
     rejections: list[_RefusedError] = []
@@ -145,10 +145,12 @@ def _minisign_trusts(read: MinisignSignature, document: bytes, policy: Policy, n
     candidates = [key for key in keys if read_minisign_key(key.fingerprint).id == read.id]
     verified = [key for key in candidates if is_good_minisign(read, document, read_minisign_key(key.fingerprint))]
     if candidates and not verified:
-        raise _RefusedError(EvidenceState.BAD, f"it fails under the key of {candidates[0].rule}, which has its ID")
+        raise _RefusedError(
+            EvidenceState.BAD, f"verification failed with the key that has the same ID ({candidates[0].rule})"
+        )
     if revoked := [key for key in verified if key.fingerprint in policy.revoked_signers]:
         raise _RefusedError(
-            EvidenceState.KEY_REVOKED, f"{policy.path} names the key as revoked", signer=revoked[0].fingerprint
+            EvidenceState.KEY_REVOKED, f"the key is revoked in {policy.path}", signer=revoked[0].fingerprint
         )
     accepted: list[_Trust] = []
     rejections: list[_RefusedError] = []
@@ -173,29 +175,29 @@ def _at_least_one(found: list[_Trust], refusals: list[_RefusedError], policy: Po
         return tuple(found)
     if refusals:
         raise refusals[0]
-    raise _RefusedError(EvidenceState.NO_KNOWN_KEY, f"{policy.path or 'no policy'} does not name the key")
+    raise _RefusedError(EvidenceState.NO_KNOWN_KEY, f"the key is not listed in {policy.path or 'any policy'}")
 
 
 def _in_time(key: OtherKey, now: datetime) -> _RefusedError | None:
     if key.not_after is None or now <= key.not_after:
         return None
-    return _RefusedError(EvidenceState.KEY_EXPIRED, f"{key.rule} lets it sign until {key.not_after:%Y-%m-%d}")
+    return _RefusedError(EvidenceState.KEY_EXPIRED, f"the key expired on {key.not_after:%Y-%m-%d} ({key.rule})")
 
 
 def _allowed(line: AllowedSigner, place: str, signer: str, now: datetime) -> _RefusedError | None:
     """Return the reason an allowed signers line rejects the signature, or None if it accepts it."""
     if not line.serves(NAMESPACE):
-        reason = f'{place} has the key, and not the namespace: namespaces="{NAMESPACE}"'
+        reason = f'{place} lists the key without `namespaces="{NAMESPACE}"`'
         return _RefusedError(EvidenceState.NO_KNOWN_KEY, reason)
     if not signer or not line.names(signer):
-        principal = f"“{signer}”" if signer else "who signs, which the file does not say"
-        return _RefusedError(EvidenceState.NO_KNOWN_KEY, f"{place} has the key, and does not name {principal}")
+        principal = f"“{signer}”" if signer else "an approvals file without a `signer`"
+        return _RefusedError(EvidenceState.NO_KNOWN_KEY, f"{place} lists the key, but not for {principal}")
     if line.begins_later(now):
         return _RefusedError(
-            EvidenceState.KEY_NOT_YET_VALID, f"{place} lets it sign from {line.valid_after:%Y-%m-%d} on"
+            EvidenceState.KEY_NOT_YET_VALID, f"the key is not valid before {line.valid_after:%Y-%m-%d} ({place})"
         )
     if line.has_ended(now):
-        return _RefusedError(EvidenceState.KEY_EXPIRED, f"{place} lets it sign until {line.valid_before:%Y-%m-%d}")
+        return _RefusedError(EvidenceState.KEY_EXPIRED, f"the key expired on {line.valid_before:%Y-%m-%d} ({place})")
     return None
 
 

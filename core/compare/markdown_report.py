@@ -41,7 +41,7 @@ def _of_file(file: ComparedFile) -> Iterator[str]:
     details = [line for comparison in file.comparisons for line in _details(comparison)]
     yield from details[:_MOST_LINES]
     if len(details) > _MOST_LINES:
-        yield f"- {len(details) - _MOST_LINES} more lines are left out"
+        yield f"- {len(details) - _MOST_LINES} more lines omitted"
     if details:
         yield ""
 
@@ -49,7 +49,7 @@ def _of_file(file: ComparedFile) -> Iterator[str]:
 def _row(compared: RegistryComparison) -> str:
     identical_packages = sum(package.standing is PackageComparison.SAME_BYTES for package in compared.packages)
     matching_hashes = sum(hash_.standing is Likeness.SAME for hash_ in compared.hashes)
-    packages = f"{identical_packages} of {len(compared.packages)} the same bytes" if compared.packages else "?"
+    packages = f"{identical_packages} of {len(compared.packages)} identical" if compared.packages else "?"
     return table_row(
         (
             code(str(compared.locked)),
@@ -57,7 +57,7 @@ def _row(compared: RegistryComparison) -> str:
             f"{MARKS[compared.platforms]} {compared.platforms.label}",
             f"{MARKS[compared.signers]} {compared.signers.label}",
             packages,
-            f"{matching_hashes} of {len(compared.hashes)} hold at both",
+            f"{matching_hashes} of {len(compared.hashes)} match both",
         )
     )
 

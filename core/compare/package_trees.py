@@ -47,7 +47,7 @@ def look_into(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda:
     opened = open_archive(file, size, limits, log)
     fatal = next((anomaly.message for anomaly in (*facts.oddities, *log.oddities()) if anomaly.fatal), "")
     if fatal:
-        raise ArchiveError(f"its members cannot be listed: {fatal}", code=ArchiveFault.WRONG_DATA)
+        raise ArchiveError(f"cannot list the archive's files: {fatal}", code=ArchiveFault.WRONG_DATA)
     executables = frozenset(root_executables(opened.members))
     budget = UnpackBudget(
         max_size=limits.unpacked_size, max_ratio=limits.ratio, ratio_floor=limits.ratio_floor, stop=stop
@@ -63,9 +63,9 @@ def look_into(file: int, zh: Hash, name: str, stop: Callable[[], bool] = lambda:
             remaining_bytes -= len(package_file.content or b"")
             files[path] = package_file
     except MemberError as error:
-        raise ArchiveError(f"its members cannot be listed: {error.message}", code=ArchiveFault.WRONG_DATA) from error
+        raise ArchiveError(f"cannot list the archive's files: {error.message}", code=ArchiveFault.WRONG_DATA) from error
     except ReadingStoppedError as error:
-        raise ArchiveError("it was not read to its end", code=ArchiveFault.STOPPED) from error
+        raise ArchiveError("reading the archive was cancelled", code=ArchiveFault.STOPPED) from error
     return LookedInto(zh=zh, size=size, facts=facts, tree=PackageTree(name=name, files=files))
 
 
@@ -104,7 +104,7 @@ def look_into_path(path: Path, name: str) -> LookedInto:
     """
     with OpenFile(path, follow=True) as file:
         if not file.regular:
-            raise ArchiveError("it is not a regular file", code=ArchiveFault.NOT_A_FILE)
+            raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
         copied = file.copied(Path(tempfile.gettempdir()), None, lambda: False)
     with copied:
         return look_into(copied.file, zh_of_digest(copied.digest), name)

@@ -29,21 +29,21 @@ from lockwarden.core.values.versions import Version
 class PackageComparison(LabelledEnum):
     """The result of comparing one platform's package at both registries."""
 
-    SAME_BYTES = "same bytes", "same bytes"
-    SAME_CONTENT = "same content in another archive", "same content in another archive"
-    OTHER_CONTENT = "other content", "other content"
-    OTHER_ARCHIVE = "another archive, whose content was not compared", "another archive, whose content was not compared"
-    ONLY_FIRST = "only at the first", "only at the first"
-    ONLY_SECOND = "only at the second", "only at the second"
-    UNKNOWN = "not known", "not known"
+    SAME_BYTES = "same bytes", "identical"
+    SAME_CONTENT = "same content in another archive", "same content in a different archive"
+    OTHER_CONTENT = "other content", "different content"
+    OTHER_ARCHIVE = "another archive, whose content was not compared", "different archive (content not compared)"
+    ONLY_FIRST = "only at the first", "only in the first registry"
+    ONLY_SECOND = "only at the second", "only in the second registry"
+    UNKNOWN = "not known", "unknown"
 
 
 class Likeness(LabelledEnum):
     """Whether a property is the same at both registries."""
 
     SAME = "same", "same"
-    OTHER = "other", "other"
-    UNKNOWN = "not known", "not known"
+    OTHER = "other", "different"
+    UNKNOWN = "not known", "unknown"
 
 
 _DIFFERENT: Final = frozenset(PackageComparison) - {PackageComparison.SAME_BYTES, PackageComparison.UNKNOWN}
@@ -71,7 +71,7 @@ class AtRegistry(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def detail(self) -> str:
         """Why the query failed, or what was not found."""
-        return "it is not among the sources" if self.answer is None else self.answer.detail
+        return "not a selected source" if self.answer is None else self.answer.detail
 
     @property
     def platforms(self) -> frozenset[Platform] | None:

@@ -45,15 +45,13 @@ def registries_from(hosts: Sequence[str]) -> ComparedRegistries:
     """
     hostnames = [Hostname.parse(host) for host in hosts]
     if len(hostnames) > _MOST_HOSTS:
-        raise InputError(
-            f"two registries are compared, and {len(hostnames)} were named", hint="name one or two of them"
-        )
+        raise InputError(f"too many registries: got {len(hostnames)}", hint="specify one or two registries")
     if not hostnames:
         return ComparedRegistries(first=Hostname.parse(OPENTOFU_REGISTRY), second=Hostname.parse(TERRAFORM_REGISTRY))
     if len(hostnames) == 1:
         return ComparedRegistries(first=None, second=hostnames[0])
     if hostnames[0] == hostnames[1]:
-        raise InputError(f"{hostnames[0]} is always the same as itself", hint="name two different registries")
+        raise InputError(f"cannot compare {hostnames[0]} with itself", hint="specify two different registries")
     return ComparedRegistries(first=hostnames[0], second=hostnames[1], every=True)
 
 

@@ -113,7 +113,7 @@ class _Finder:
     ) -> Rerelease:
         provider = wondered.provider
         audit = provider.audit
-        assert audit is not None  # noqa: S101 - or there is nothing to wonder at
+        assert audit is not None  # noqa: S101 - candidates always have an audit
         states = () if self._seen is None else self._seen.states(provider.address, provider.entry.version)
         return Rerelease(
             address=provider.address,
@@ -127,21 +127,21 @@ class _Finder:
             ),
             signers_now=signers_of(audit),
             sightings=seen,
-            why_not="its bytes are not kept, only what a backfill saw of it",
+            why_not="the old package is recorded in a backfill journal but is not cached",
         )
 
     async def _compared(self, made: Rerelease, wondered: Wondered, known: KnownPackage) -> Rerelease:
         provider, old = wondered.provider, known.zh
         before = await self._look(old)
         if not isinstance(before, LookedInto):
-            reason = before or "its bytes are not kept any more, only what is known of them"
+            reason = before or "only the old package's metadata is still cached"
             return replace(made, why_not=reason)
         current = given_out_today(provider)
         inspected = {zh: await self._look(zh) for zh in nearest(known.size, current)}
         trees = {zh: package for zh, package in inspected.items() if isinstance(package, LookedInto)}
         new = most_like(before.tree, ((zh, package.tree) for zh, package in trees.items()))
         if new is None:
-            return replace(made, why_not="no package of today is kept to compare it with")
+            return replace(made, why_not="no current package is cached for comparison")
         after = trees[new]
         return replace(
             made,

@@ -22,9 +22,9 @@ MARKS: Final = {Likeness.SAME: "✓", Likeness.OTHER: "✗", Likeness.UNKNOWN: "
 _PACKAGE_MARKS: Final = {PackageComparison.SAME_BYTES: "✓", PackageComparison.UNKNOWN: "?"}
 _NAMED: Final = 6
 IN_WORDS: Final = {
-    ExitCode.NOTHING_TO_OBJECT: "the same at both",
-    ExitCode.FINDINGS: "not the same at both",
-    ExitCode.INCOMPLETE: "not everything could be compared",
+    ExitCode.NOTHING_TO_OBJECT: "the registries match",
+    ExitCode.FINDINGS: "the registries differ",
+    ExitCode.INCOMPLETE: "the comparison is incomplete",
 }
 
 
@@ -33,13 +33,13 @@ def registry_lines(files: Iterable[ComparedFile]) -> Iterator[str]:
         if number:
             yield ""
         if not file.comparisons:
-            yield f"{file.path}: it locks no provider of the registries that are compared"
+            yield f"{file.path}: no providers from the compared registries"
         else:
             yield f"{file.path}: {IN_WORDS[file.exit_code]}"
         for comparison in file.comparisons:
             yield from (f"  {line}" for line in _comparison(comparison))
         for address in file.passed_over:
-            yield f"  · {address} is of another registry, and was not compared"
+            yield f"  · skipped {address}: it belongs to another registry"
 
 
 def _comparison(compared: RegistryComparison) -> Iterator[str]:
@@ -58,11 +58,11 @@ def outcome_line(at: AtRegistry) -> str:
     detail = f": {at.detail}" if at.detail else ""
     match at.outcome:
         case Outcome.ANSWERED:
-            return f"✓ {at.host} has it"
+            return f"✓ available on {at.host}"
         case Outcome.NOT_THERE:
-            return f"✗ {at.host} does not have it{detail}"
+            return f"✗ not found on {at.host}{detail}"
         case _:
-            return f"? {at.host} did not answer{detail}"
+            return f"? could not query {at.host}{detail}"
 
 
 def platforms_line(compared: RegistryComparison) -> str:
@@ -70,20 +70,22 @@ def platforms_line(compared: RegistryComparison) -> str:
     if compared.platforms is Likeness.SAME:
         return f"✓ the same {counted(len(first), 'platform')}"
     if compared.platforms is Likeness.UNKNOWN:
-        return "? a registry does not say which platforms there are"
+        return "? a registry does not list its platforms"
     differences = (
-        f"{host} alone has {platforms_named(extra)}"
+        f"only {host} has {platforms_named(extra)}"
         for host, extra in ((compared.first.host, first - second), (compared.second.host, second - first))
         if extra
     )
-    return f"✗ other platforms: {'; '.join(differences)}"
+    return f"✗ different platforms: {'; '.join(differences)}"
 
 
 def signers_line(compared: RegistryComparison) -> str:
-    first, second = (", ".join(sorted(registry.signers)) or "nobody" for registry in (compared.first, compared.second))
+    first, second = (", ".join(sorted(registry.signers)) or "none" for registry in (compared.first, compared.second))
     if compared.signers is Likeness.SAME:
-        return f"✓ the same signers: {first}" if compared.first.signers else "· signed at neither"
-    return f"✗ other signers: {first} at {compared.first.host}, {second} at {compared.second.host}"
+        return (
+            f"✓ the same signers: {first}" if compared.first.signers else "· no accepted signature at either registry"
+        )
+    return f"✗ different signers: {first} at {compared.first.host}, {second} at {compared.second.host}"
 
 
 def package_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iterator[str]:
@@ -103,7 +105,7 @@ def hash_lines(compared: RegistryComparison, *, skip_same: bool = False) -> Iter
         if not hashes or (skip_same and result is Likeness.SAME):
             continue
         if result is Likeness.SAME:
-            yield f"✓ {counted(len(hashes), 'locked hash', 'locked hashes')}, the same bytes at both"
+            yield f"✓ {counted(len(hashes), 'locked hash', 'locked hashes')}, identical at both registries"
         else:
             yield from (f"{MARKS[result]} {hash_line(hash_, compared)}" for hash_ in hashes)
 

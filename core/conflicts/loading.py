@@ -48,7 +48,7 @@ def find_conflict(
     try:
         file = file_of(path)
     except OSError as error:
-        raise LockFileError(f"{path} cannot be read: {error.strerror}", path=str(path)) from error
+        raise LockFileError(f"cannot read {path}: {error.strerror}", path=str(path)) from error
     data = read_bytes(file)
     try:
         conflict = conflicted(data, path=str(file), second_reader=second_reader, client=client)

@@ -39,7 +39,9 @@ class Bound(StrEnum):
 
 Taken = Bound | Version | str
 """A preference, a version or a side name."""
-_EXAMPLES: Final = "write higher, lower, a side such as ours or theirs, a version, or ADDRESS=ANY_OF_THESE"
+_EXAMPLES: Final = (
+    "pass `--take` one of higher, lower, ours, theirs or a version. Prefix it with `ADDRESS=` to select one provider"
+)
 
 
 class Choices(Struct, frozen=True, kw_only=True):
@@ -69,7 +71,7 @@ def choices_from(words: Iterable[str]) -> Choices:
             try:
                 ProviderAddress.parse(name)
             except InvalidAddressError as error:
-                raise InputError(f"nothing can be taken of it: {error.message}", hint=_EXAMPLES) from error
+                raise InputError(f"invalid `--take` value: {error.message}", hint=_EXAMPLES) from error
             by_provider[name] = _taken(value)
         else:
             default = _taken(value)
@@ -78,7 +80,7 @@ def choices_from(words: Iterable[str]) -> Choices:
 
 def _taken(word: str) -> Taken:
     if not word:
-        raise InputError("what is to be taken was left empty", hint=_EXAMPLES)
+        raise InputError("the `--take` value is empty", hint=_EXAMPLES)
     if word in set(Bound):
         return Bound(word)
     try:
@@ -154,16 +156,16 @@ def chosen_version(candidates: Iterable[Candidate], choices: Choices) -> tuple[V
     address = next(candidate.entry.address for candidate in candidates)
     choice, is_explicit = choices.taken(address)
     if isinstance(choice, Version) and choice in versions:
-        return choice, "the version that was chosen"
+        return choice, "the selected version"
     if isinstance(choice, str) and not isinstance(choice, Bound) and choice in by_side:
-        return by_side[choice], f"the version of {choice}, as was chosen"
+        return by_side[choice], f"selected from {choice}"
     if is_explicit and not isinstance(choice, Bound):
-        locked = ", ".join(f"{version} by {side}" for side, version in by_side.items())
-        raise InputError(f"{address} is locked neither by nor at “{choice}”", hint=f"it is locked at {locked}")
+        locked = ", ".join(f"{version} ({side})" for side, version in by_side.items())
+        raise InputError(f"{address} has no side or version “{choice}”", hint=f"choose one of: {locked}")
     if len(versions) == 1:
-        return versions[0], "the only version" if len(by_side) > 1 else f"only {next(iter(by_side))} has it"
+        return versions[0], "the only version" if len(by_side) > 1 else f"only in {next(iter(by_side))}"
     if choice is Bound.LOWER:
-        return versions[0], "the lower version, as was chosen"
+        return versions[0], "the lower version, as selected"
     return versions[-1], "the higher version"
 
 
@@ -231,7 +233,7 @@ def _restrict_addition(row: HashRow, candidates: Sequence[Candidate], version: V
     reasons = (
         Reason(kind=ReasonKind.RESTRICTED, tone=Tone.AGAINST, text=restriction.reason),
         *row.reasons,
-        Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text="To keep this hash, resolve the conflict in an editor."),
+        Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text="to keep this hash, resolve the conflict in an editor"),
     )
     return replace(row, restriction=restriction, withheld=True, reasons=reasons)
 
@@ -248,10 +250,10 @@ def _about_constraints(candidates: Iterable[Candidate], entry: LockedProvider, a
     matching = [candidate for candidate in candidates if candidate.entry.version == entry.version]
     recorded = {candidate.entry.constraints: candidate.side for candidate in matching}
     if asked is None and len(recorded) > 1:
-        details = " and ".join(f"“{text}” by {side}" for text, side in recorded.items())
-        yield f"the sides record other constraints, {details}; init records those of the configuration again"
+        details = " and ".join(f"“{text}” in {side}" for text, side in recorded.items())
+        yield f"the sides have different constraints ({details}). `init` will update them from the configuration"
     if asked is not None and not VersionConstraints.parse(asked).allows(entry.version):
-        yield f"the configuration asks for “{asked}”, which does not allow {entry.version}, so that init fails"
+        yield f"`init` will fail: {entry.version} does not match the configured constraint “{asked}”"
 
 
 def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -> Iterator[str]:
@@ -259,7 +261,7 @@ def _about_platforms(candidates: Iterable[Candidate], kept: Iterable[HashRow]) -
     before = _platforms(row for candidate in candidates for row in candidate.review.rows if row.locked)
     for lost in sorted(before - _platforms(kept)):
         yield Hint(
-            f"no h1 of {lost} is locked any more; “lockwarden lock --platform {lost}” adds it",
+            f"{lost} no longer has an h1 hash. Run `lockwarden lock --platform {lost}` to add it",
             Action.LOCK_LOST_PLATFORM,
             platform=lost,
         )

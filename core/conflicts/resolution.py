@@ -107,7 +107,8 @@ def refuse_unknown(choices: Choices, conflicts: Iterable[ConflictedLockFile]) ->
     for name in choices.of if addresses else ():
         if not any(f"/{address}".endswith(f"/{name}") for address in addresses):
             raise InputError(
-                f"no side locks “{name}”, of which something is to be taken", hint=f"they lock {', '.join(addresses)}"
+                f"`--take` names “{name}”, which is not locked on any side",
+                hint=f"choose one of: {', '.join(addresses)}",
             )
 
 

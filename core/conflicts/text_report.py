@@ -28,9 +28,9 @@ def resolution_lines(made: ResolvedFile) -> Iterator[str]:
         label = f" ({side.label})" if side.label else ""
         yield f"  {side.name}{label}: {counted(len(side.lock_file.providers), 'provider')}"
     summary = (
-        f"{counted(len(result.providers), 'provider')} in conflict" if result.providers else "the sides lock the same"
+        f"{counted(len(result.providers), 'provider')} in conflict" if result.providers else "no providers in conflict"
     )
-    yield f"  {summary}, {len(result.alike)} alike"
+    yield f"  {summary}, {len(result.alike)} identical"
     for provider in result.providers:
         yield ""
         yield from provider_lines(provider)
@@ -38,14 +38,14 @@ def resolution_lines(made: ResolvedFile) -> Iterator[str]:
     if made.after is None:
         names = ", ".join(str(resolved_provider.address) for resolved_provider in result.unresolved)
         refused = any(provider.refused for provider in result.unresolved)
-        yield f"Nothing can be written: {'no acceptable hash for' if refused else 'nothing is confirmed of'} {names}"
+        yield f"Cannot write the lock file: no {'acceptable' if refused else 'confirmed'} hash for {names}"
         return
-    yield "Difference"
+    yield "Diff"
     for line in difference(result.conflict.data, made.after):
         yield f"  {diff_line(line)}"
     if made.review is not None:
         yield ""
-        yield f"As resolved: {headline(FileResult(path=made.path, review=made.review))}"
+        yield f"After resolving: {headline(FileResult(path=made.path, review=made.review))}"
 
 
 def conflict_words(conflict: ConflictedLockFile) -> str:
@@ -70,7 +70,7 @@ def provider_lines(provider: ResolvedProvider) -> Iterator[str]:
 def candidate_line(candidate: Candidate) -> str:
     entry = candidate.entry
     constraints = f" ({entry.constraints})" if entry.constraints else ""
-    counts = verdict_words(row for row in candidate.review.rows if row.locked) or "no hash at all"
+    counts = verdict_words(row for row in candidate.review.rows if row.locked) or "no hashes"
     return f"{candidate.side} {entry.version}{constraints}, line {entry.line}: {counts}"
 
 
@@ -84,7 +84,7 @@ def taken_line(provider: ResolvedProvider) -> str:
     if provider.entry is None and provider.refused:
         return f"✗ {provider.version}, {provider.why}: no hash can be accepted automatically"
     if provider.entry is None:
-        return f"✗ {provider.version}, {provider.why}: nothing of it is confirmed, so no entry can be made of it"
+        return f"✗ {provider.version}, {provider.why}: cannot be locked because no hash is confirmed"
     count = counted(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
     return f"→ {provider.version}, {provider.why}: {count}"
 
@@ -96,10 +96,10 @@ def left_out_lines(provider: ResolvedProvider) -> Iterator[str]:
         if omitted.other_version:
             other_version_count += 1
             continue
-        yield f"left out: {row_line(omitted.row)}, of {' and '.join(omitted.sides)}"
+        yield f"omitted: {row_line(omitted.row)}, from {' and '.join(omitted.sides)}"
         yield from (f"  {line}" for line in reason_lines(omitted.row.reasons))
     if other_version_count:
-        yield f"left out: {counted(other_version_count, 'hash', 'hashes')} of another version"
+        yield f"omitted: {counted(other_version_count, 'hash', 'hashes')} for another version"
 
 
 def diff_line(line: DiffLine) -> str:

@@ -168,9 +168,9 @@ def with_readonly(cell: Coverage, entry: LockedProvider) -> Coverage:
     (`internal/command/init.go`, 1.10 and later).
     """
     if entry.read_as is not None:
-        cause = f"OpenTofu takes the entry for {entry.read_as} as well"
+        cause = f"OpenTofu also uses this entry for {entry.read_as}"
     elif entry.moved_from is not None and not entry.beside_old:
-        cause = f"the file has only {entry.moved_from}, which OpenTofu takes for this"
+        cause = f"OpenTofu must migrate the entry from {entry.moved_from}"
     else:
         return cell
-    return replace(cell, reason=f"{cell.reason}; with -lockfile=readonly init fails, since {cause}")
+    return replace(cell, reason=f"{cell.reason}. `init -lockfile=readonly` will fail because {cause}")

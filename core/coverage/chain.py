@@ -31,8 +31,8 @@ _LISTS: Final[Mapping[SourceKind, frozenset[Stage]]] = {
     SourceKind.OCI_MIRROR: frozenset({Stage.DISCOVERY, Stage.VERSIONS}),
     SourceKind.FILESYSTEM_MIRROR: frozenset({Stage.FOLDER}),
 }
-_ASKED_FIRST: Final = "and a client that finds the version elsewhere asks for it here first"
-_LEAVE_OUT: Final = "or keep this provider from it with an “exclude” in the CLI configuration"
+_ASKED_FIRST: Final = "but `init` tries it before the method that has this version"
+_LEAVE_OUT: Final = "or add this provider to its `exclude` list in the CLI configuration"
 
 
 class ChainVerdict(Struct, frozen=True, kw_only=True):
@@ -125,19 +125,19 @@ class _Chain(Struct, frozen=True, kw_only=True):
             return _ends(
                 platform,
                 failed,
-                f"every method has to give its list of versions, and that of {failed.source.id} ends init:"
-                f" {_detail(failed)}",
+                f"`init` needs the version list from every installation method, and {failed.source.id} "
+                f"failed: {_detail(failed)}",
             )
         unknown = next(self._with(_List.OPEN), None)
         if unknown is None and not any(self._with(_List.NAMES_IT)):
-            return _nowhere(platform, f"no method has version {self.version}{self._details()}")
+            return _nowhere(platform, f"no installation method has version {self.version}{self._details()}")
         for result in self.methods:
             verdict = self._met(result, platform)
             if verdict is not None:
                 return (
                     verdict if unknown is None or verdict.standing is Installability.FAILS else _open(platform, unknown)
                 )
-        return _nowhere(platform, f"no method has a package of version {self.version} for this platform")
+        return _nowhere(platform, f"no installation method has version {self.version} for this platform")
 
     def _with(self, answer: _List) -> Iterator[SourceAnswer]:
         return (method for method in self.methods if self.lists[method.source.id] is answer)
@@ -163,14 +163,14 @@ class _Chain(Struct, frozen=True, kw_only=True):
             return _stopped(
                 platform,
                 source_answer,
-                f"the {stage} of {source} ends init: {_detail(source_answer)}",
+                f"`init` will fail on the {stage} from {source}: {_detail(source_answer)}",
             )
         cell = self.cells[platform, source]
         if cell.outcome is CoverageOutcome.NOT_THERE:
             return None
         if package is not None and package.outcome is Outcome.NO_ANSWER:
             return _stopped(
-                platform, source_answer, f"what belongs to the package of {source} ends init: {package.detail}"
+                platform, source_answer, f"`init` will fail to get the package from {source}: {package.detail}"
             )
         return ChainVerdict(
             platform=platform,
@@ -178,7 +178,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
             standing=cell.standing,
             word=cell.word,
             label=cell.label,
-            reason=f"{source} is the first method that has the package; {cell.reason}",
+            reason=f"{source} is the first installation method with the package: {cell.reason}",
             remedy=cell.remedy,
         )
 
@@ -198,15 +198,15 @@ def _unlisted(source_answer: SourceAnswer, platform: Platform, version: str) -> 
         case SourceKind.NETWORK_MIRROR if unlisted is not None and platform not in unlisted.platforms:
             return None
         case _:
-            detail = f"it does not list {version}, and may give a package for it all the same, which was not looked at"
+            detail = f"It does not list {version} but may still serve the package, which was not checked"
             return ChainVerdict(
                 platform=platform,
                 source=source,
                 standing=Installability.OPEN,
                 word=CoverageOutcome.UNKNOWN.value,
                 label=CoverageOutcome.UNKNOWN.label,
-                reason=f"init asks {source} first: {detail}",
-                remedy=f"have {source} list the version, {_LEAVE_OUT}",
+                reason=f"`init` tries {source} first. {detail}",
+                remedy=f"add version {version} to {source}, {_LEAVE_OUT}",
             )
 
 
@@ -220,9 +220,9 @@ def _ends(platform: Platform, source_answer: SourceAnswer, reason: str) -> Chain
         source=source_answer.source.id,
         standing=Installability.FAILS,
         word="init ends",
-        label="init ends",
+        label="init fails",
         reason=reason,
-        remedy=f"have {source_answer.source.id} answer for it, {_LEAVE_OUT}",
+        remedy=f"make the provider available from {source_answer.source.id}, {_LEAVE_OUT}",
     )
 
 
@@ -234,7 +234,7 @@ def _nowhere(platform: Platform, reason: str) -> ChainVerdict:
         word=CoverageOutcome.NOT_THERE.value,
         label=CoverageOutcome.NOT_THERE.label,
         reason=reason,
-        remedy="have the package put there, add a method that has it, or choose a version that one of them has",
+        remedy="publish the package to a configured source, add a source that has it, or select an available version",
     )
 
 
@@ -245,12 +245,10 @@ def _open(platform: Platform, source_answer: SourceAnswer) -> ChainVerdict:
         standing=Installability.OPEN,
         word=CoverageOutcome.UNKNOWN.value,
         label=CoverageOutcome.UNKNOWN.label,
-        reason=f"init needs the answer of {source_answer.source.id}, which is not known: {_detail(source_answer)}",
-        remedy="check again when it can be asked",
+        reason=f"`init` depends on {source_answer.source.id}, which could not be checked: {_detail(source_answer)}",
+        remedy="check again when the source is reachable",
     )
 
 
 def _detail(source_answer: SourceAnswer) -> str:
-    return source_answer.detail or next(
-        (problem.message for problem in source_answer.problems), "it gives no usable answer"
-    )
+    return source_answer.detail or next((problem.message for problem in source_answer.problems), "no usable response")

@@ -20,16 +20,16 @@ from lockwarden.core.values.platforms import Platform
 
 _NAMED: Final = 3
 _SAID: Final[Mapping[Installability, tuple[str, str]]] = {
-    Installability.FAILS: ("init would fail on every platform asked, from every source", "init would fail on"),
+    Installability.FAILS: ("`init` would fail for all checked platforms and sources", "`init` would fail on"),
     Installability.ANYTHING: (
-        "would take any package, on every platform asked, from every source",
-        "would take any package on",
+        "`init` would accept any package for all checked platforms and sources",
+        "`init` would accept any package on",
     ),
     Installability.NEEDS_WRITING: (
-        "init would have to add an h1 on every platform asked, from every source",
-        "init would have to add an h1 on",
+        "`init` would need to add an h1 hash for all checked platforms and sources",
+        "`init` would need to add an h1 hash on",
     ),
-    Installability.OPEN: ("not known for any platform asked, from any source", "not known for"),
+    Installability.OPEN: ("unknown for all requested platforms and sources", "unknown for"),
 }
 """Pairs of (text if all cells agree, prefix for a list of cells), most severe first."""
 
@@ -78,7 +78,7 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
         """A one-line summary, worst result first. Describes the chain if there is one, otherwise the cells."""
         if self.chain:
             return "; ".join(
-                f"{verdict.platform} by the configured methods: {verdict.label}, {verdict.reason}"
+                f"{verdict.platform} with the configured installation methods: {verdict.label} ({verdict.reason})"
                 for verdict in self.chain
             )
         groups: defaultdict[Installability, list[Coverage]] = defaultdict(list)
@@ -91,8 +91,8 @@ class CoverageMatrix(Struct, frozen=True, kw_only=True, dict=True):
         if parts:
             return "; ".join(parts)
         if groups[Installability.WORKS]:
-            return "init would work on every platform asked, from every source"
-        return "no source that packages are installed from is among those asked"
+            return "`init` would succeed for all checked platforms and sources"
+        return "`init` would not install from any of the checked sources"
 
     def _said(self, standing: Installability, cells: list[Coverage]) -> str:
         everywhere, prefix = _SAID[standing]

@@ -16,19 +16,19 @@ class CoverageOutcome(LabelledEnum):
 
     ACCEPTED = "accepted", "accepted"
     """A locked hash matches the package, or a cached package with the digest that the source advertises."""
-    REFUSED = "refused", "refused"
+    REFUSED = "refused", "rejected"
     """No locked hash matches, or the client rejects the package regardless of the lock file."""
     ACCEPTS_ANYTHING = "accepts anything", "accepts anything"
     """The client installs the package without checking its hash."""
-    PASSED_OVER = "passed over", "passed over"
+    PASSED_OVER = "passed over", "skipped"
     """The client skips this cache and uses its sources."""
     UNKNOWN = "unknown", "unknown"
     """The source responded, but the package was not fully inspected."""
-    NOT_THERE = "not there", "not there"
+    NOT_THERE = "not there", "not found"
     """The source does not have the version, or not for the platform."""
-    NO_ANSWER = "no answer", "no answer"
+    NO_ANSWER = "no answer", "unavailable"
     """The query or the download failed."""
-    NOT_ASKED = "not asked", "not asked"
+    NOT_ASKED = "not asked", "not queried"
 
 
 class Installability(LabelledEnum):
@@ -36,11 +36,11 @@ class Installability(LabelledEnum):
 
     FAILS = "fails", "fails"
     """`init` or the commands after it fail."""
-    ANYTHING = "takes any package", "takes any package"
+    ANYTHING = "takes any package", "accepts any package"
     """`init` succeeds with any package that the source serves."""
-    NEEDS_WRITING = "has to add an h1", "has to add an h1"
+    NEEDS_WRITING = "has to add an h1", "missing h1"
     """`init` succeeds, but later commands fail unless it can add an `h1` to the lock file."""
-    OPEN = "not known", "not known"
+    OPEN = "not known", "unknown"
     WORKS = "works", "works"
     UNUSED = "not used", "not used"
     """A cache that the client skips. Harmless."""
@@ -98,7 +98,7 @@ class Coverage(Struct, frozen=True, kw_only=True):
     @property
     def label(self) -> str:
         """The outcome as display text."""
-        return "accepted at install only" if self._fails_after_install else self.outcome.label
+        return "install only" if self._fails_after_install else self.outcome.label
 
     @property
     def _fails_after_install(self) -> bool:

@@ -19,13 +19,13 @@ from lockwarden.core.values.platforms import Platform, by_popularity
 
 _NAMED: Final = 5
 _RUNS_FAIL: Final = (
-    "a run compares the unpacked folder's h1, which is not locked: init adds it when it may write, which"
-    " is what the answer goes by; with -lockfile=readonly every run fails"
+    "The h1 hash is missing. `init` adds it if the lock file is writable, as this result assumes. With "
+    "`-lockfile=readonly`, later commands will fail"
 )
-_ONLY_ZH: Final = "an unpacked package is not compared with a zh, and the entry has nothing else"
+_ONLY_ZH: Final = "only zh hashes are locked and they do not apply to unpacked packages"
 _NO_PROVIDER: Final = frozenset({Stage.DISCOVERY, Stage.VERSIONS})
 """Stages at which the host or provider was not found, so another version would not help."""
-_UNSEEN: Final = "the package was not looked at"
+_UNSEEN: Final = "the package was not checked"
 
 
 class Why(Struct, frozen=True):
@@ -35,22 +35,22 @@ class Why(Struct, frozen=True):
 
 def wrong_client(case: Case) -> Why:
     return Why(
-        f"{case.client.command} knows no OCI mirrors, so that it cannot install from there",
-        "give it a network mirror or a filesystem mirror",
+        f"{case.client.command} does not support OCI mirrors",
+        "use a network mirror or a filesystem mirror",
     )
 
 
 def refused_package(case: Case, refusal: str) -> Why:
     return Why(
-        f"{case.client.command} refuses the package whatever is locked: {refusal}",
-        f"no change of the lock file helps; ask who runs {_keeper(case)}",
+        f"{case.client.command} rejects this package regardless of the lock file: {refusal}",
+        f"report this to the operator of {_keeper(case)}",
     )
 
 
 def refused_cache(refusal: str) -> Why:
     return Why(
-        f"its h1 is locked, so that the client looks nowhere else, and it cannot be used: {refusal}",
-        "remove it from there, so that the client asks its sources",
+        f"`init` selects this copy because its h1 is locked, but it is unusable: {refusal}",
+        "delete this copy so that `init` installs the package again",
     )
 
 
@@ -63,7 +63,7 @@ def absent(case: Case) -> Why:
         return Why(text, join_hints(("install from another source", case.answer.hint)))
     suggestion = meant_platform(case.platform, case.evidence.audit)
     prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
-    hint = f"{prefix}install from another source, have the package put there, or choose a version that it has"
+    hint = f"{prefix}use another source, publish the package to this one, or select an available version"
     return Why(text, hint)
 
 
@@ -73,36 +73,34 @@ def mismatch(case: Case) -> Why:
     if not usable:
         return _nothing_to_match(case, shape)
     if shape is Shape.ARCHIVE and case.folder_h1 & usable:
-        return Why("the locked h1 is that of the unpacked folder, and the archive has another one", _add(case, "zh"))
+        return Why("the locked h1 matches the unpacked directory but not the archive", _add(case, "zh"))
     if shape is Shape.FOLDER and case.archive_h1s & usable:
-        return Why("the locked h1 is that of the archive, and the unpacked folder has another one", _add(case, H1))
+        return Why("the locked h1 matches the archive but not the unpacked directory", _add(case, H1))
     platforms_by_hash = case.evidence.platforms_of
     if any(case.platform in platforms_by_hash.get(hash_, ()) for hash_ in usable):
         subject = "content" if shape is Shape.FOLDER else "archive"
-        return Why(f"its {subject} is another than the one that is locked for this platform", _find_out(case))
+        return Why(f"package mismatch: the {subject} differs from the one locked for this platform", _find_out(case))
     if shape is Shape.FOLDER and any(
         case.platform in platforms_by_hash.get(zh, ()) for zh in case.allowed.usable(frozenset({ZH}))
     ):
-        return Why(
-            "of this platform only a zh is locked, and an unpacked package is compared by its h1", _add(case, H1)
-        )
+        return Why("only a zh hash is locked for this platform, but an unpacked package needs an h1", _add(case, H1))
     if all(hash_ in platforms_by_hash for hash_ in usable):
         others = frozenset[Platform]().union(*(platforms_by_hash[hash_] for hash_ in usable))
-        return Why(f"only hashes of other platforms are locked: {_names(others)}", _add(case))
+        return Why(f"hashes are locked only for other platforms: {_names(others)}", _add(case))
     return Why(
-        f"none of the {len(usable)} locked hashes that could match is one of the package's"
+        f"the package matches none of the {len(usable)} applicable locked hashes"
         if len(usable) > 1
-        else "the one locked hash that could match is not the package's",
-        "find out first whether the release was made anew or the source gives out something else; the verdicts on the"
-        " locked hashes tell who vouches for them",
+        else "the package does not match the only applicable locked hash",
+        "review the verdicts of the locked hashes to see whether the release was republished or the source "
+        "serves a different package",
     )
 
 
 def _nothing_to_match(case: Case, shape: Shape) -> Why:
     if shape is Shape.BLOB:
-        return Why("a package of an OCI mirror is compared by its zh alone, and the entry has none", _add(case, "zh"))
+        return Why("OCI mirrors require a zh hash, and none is locked", _add(case, "zh"))
     scheme = H1 if shape is Shape.FOLDER else "hash"
-    return Why(f"no {scheme} of the entry can match any package", _add(case))
+    return Why(f"no locked {scheme} can match any package", _add(case))
 
 
 def matched(case: Case, *, runs: bool) -> Why:
@@ -110,7 +108,7 @@ def matched(case: Case, *, runs: bool) -> Why:
     compared = case.allowed.usable(case.shapes[0].compared)
     schemes = sorted({hash_.scheme for hash_ in case.known & compared})
     text = f"the locked {' and '.join(schemes)} {'match' if len(schemes) > 1 else 'matches'}{_of_memory(case)}"
-    return Why(text) if runs else Why(f"{text}; {_RUNS_FAIL}", _add(case, H1))
+    return Why(text) if runs else Why(f"{text}. {_RUNS_FAIL}", _add(case, H1))
 
 
 def _of_memory(case: Case) -> str:
@@ -118,61 +116,64 @@ def _of_memory(case: Case) -> str:
     cached_at = case.evidence.remembered(case.answer, case.platform)
     if cached_at is None:
         return ""
-    return f" bytes of {cached_at:%Y-%m-%d} with the digest that the source promises, which were not fetched again"
+    return f" a cached package with the source's checksum (hashed {cached_at:%Y-%m-%d}, not downloaded again)"
 
 
 def anything(case: Case) -> Why:
     if case.allowed.hashes:
-        return Why(f"{_ONLY_ZH}: any package passes; {_RUNS_FAIL}", _add(case, H1))
+        return Why(f"`init` accepts any package because {_ONLY_ZH}. {_RUNS_FAIL}", _add(case, H1))
     return Why(
-        f"{_no_hash(case)}: any package passes, and every run takes it; init adds the h1 of what came", _add(case)
+        f"{_no_hash(case)}, so any package will install and run. `init` locks the h1 of whatever it downloads",
+        _add(case),
     )
 
 
 def _no_hash(case: Case) -> str:
-    return "the entry has only hashes that no client knows" if case.entry.hashes else "the entry has no hashes"
+    return "all locked hashes use unknown schemes" if case.entry.hashes else "no hashes are locked"
 
 
 def passed_over(case: Case) -> Why:
     if case.absent:
-        return Why("it holds no such package, so that the client asks its sources")
+        return Why("the package is not here, so `init` uses its other sources")
     if case.folder_h1:
-        return Why("no locked h1 is that of what lies there, so that the client asks its sources")
+        return Why("this copy matches no locked h1, so `init` uses its other sources")
     if case.package is not None and case.package.client_refusal:
-        return Why(f"the client asks its sources: {case.package.client_refusal}")
-    return Why("the entry has no h1 that could match, so that the client asks its sources")
+        return Why(f"`init` skips this copy: {case.package.client_refusal}")
+    return Why("no valid h1 is locked, so `init` uses its other sources")
 
 
 def opened(case: Case, *, expected: CoverageOutcome | None, runs_fail: bool) -> Why:
     """Explain why the outcome is unknown, and what is expected."""
     parts = [_not_known(case), _expectation(case, expected)]
     if runs_fail:
-        parts.append("no run works with the entry as it is, which has no h1 that could match")
-    return Why("; ".join(part for part in parts if part), _to_know(case, expected))
+        parts.append("Commands after `init` will fail until a valid h1 is locked")
+    return Why(". ".join(part for part in parts if part), _to_know(case, expected))
 
 
 def _not_known(case: Case) -> str:
     result, package = case.answer, case.package
     if result.outcome is not Outcome.ANSWERED:
-        state = "was not asked" if result.outcome is Outcome.NOT_ASKED else "did not answer"
+        state = "was not queried" if result.outcome is Outcome.NOT_ASKED else "is unavailable"
         return _with(f"the source {state}", result.detail)
     if package is None:
-        return "the source does not name this platform, and was not asked for it" if case.unnamed else _UNSEEN
+        return "the source does not list this platform, so the package was not requested" if case.unnamed else _UNSEEN
     if package.outcome is Outcome.ANSWERED:
         return _with("the package could not be hashed", package.detail)
-    return _with(_UNSEEN if package.outcome is Outcome.NOT_ASKED else "the package could not be had", package.detail)
+    return _with(
+        _UNSEEN if package.outcome is Outcome.NOT_ASKED else "the package could not be fetched", package.detail
+    )
 
 
 def _expectation(case: Case, expected: CoverageOutcome | None) -> str:
     if expected is CoverageOutcome.ACCEPTS_ANYTHING:
-        return f"{_ONLY_ZH if case.allowed.hashes else _no_hash(case)}, so that any package would pass"
+        return f"Any package would be accepted because {_ONLY_ZH if case.allowed.hashes else _no_hash(case)}"
     if expected is CoverageOutcome.REFUSED:
-        return "what the source names for it is not locked, so that it would be refused if that is what it gives out"
+        return "The hashes that the source lists are not locked, so `init` is expected to reject the package"
     if expected is None:
         return ""
     if case.package is not None and case.package.zh in case.allowed.hashes:
-        return "its zh is locked"
-    return "what the source names for it is locked, so that it would pass if that is what it gives out"
+        return "The package's zh is locked"
+    return "A hash that the source lists is locked, so `init` is expected to accept the package"
 
 
 def _to_know(case: Case, expected: CoverageOutcome | None) -> str:
@@ -180,18 +181,18 @@ def _to_know(case: Case, expected: CoverageOutcome | None) -> str:
         return case.answer.hint or "check again with this source"
     package = case.package
     if case.answer.outcome is Outcome.NO_ANSWER or (package is not None and package.outcome is Outcome.NO_ANSWER):
-        return case.answer.hint or (package is not None and package.hint) or "check again when it answers"
+        return case.answer.hint or (package is not None and package.hint) or "check again when the source is available"
     if package is not None and package.outcome is Outcome.ANSWERED:
-        return "look at the package by other means before you rely on it"
+        return "inspect the package manually before using it"
     if expected in {CoverageOutcome.REFUSED, CoverageOutcome.ACCEPTS_ANYTHING}:
         return _add(case)
-    return Hint(f"check again with “--platform {case.platform}”", Action.CHECK_PLATFORM, platform=case.platform)
+    return Hint(f"check again with `--platform {case.platform}`", Action.CHECK_PLATFORM, platform=case.platform)
 
 
 def _add(case: Case, scheme: str = "") -> str:
     hashes = f"its {scheme}" if scheme else "its hashes"
     return Hint(
-        f"review the package and add {hashes} with “lockwarden lock --platform {case.platform}”",
+        f"review the package, then add {hashes} with `lockwarden lock --platform {case.platform}`",
         Action.REVIEW_AND_LOCK,
         hashes=hashes,
         platform=case.platform,
@@ -200,8 +201,8 @@ def _add(case: Case, scheme: str = "") -> str:
 
 def _find_out(case: Case) -> str:
     if case.kind is SourceKind.DIRECT:
-        return "do not lock it before you know why: ask the author whether the release was made anew"
-    return f"do not lock it before you know why: compare it with the origin's, and ask who runs {_keeper(case)}"
+        return "before locking this package, ask the publisher whether the release was republished"
+    return f"before locking this package, compare it with the origin's and contact the operator of {_keeper(case)}"
 
 
 def _keeper(case: Case) -> str:

@@ -11,21 +11,22 @@ from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
 
 def describe_expiry(judgement: KeyJudgement) -> str:
     """Say what expired. The text names no release, because one key usually signs many."""
-    return f"Signing key {judgement.key_id}: {judgement.detail or judgement.state.label}."
+    return f"signing key {judgement.key_id}: {judgement.detail or judgement.state.label}"
 
 
 def build_expiry_warning(judgement: KeyJudgement, *, source: str) -> Problem:
     """Build the warning, which is the same for every release that the key signed."""
-    hint = "Ask the publisher to sign the release again."
+    hint = "ask the publisher to sign the release again"
     if judgement.state is SignatureState.EXPIRED_KEY:
         hint = (
-            "The registry may serve an outdated copy. If the publisher has renewed the key, set public_key to the"
-            f" renewed copy in the policy's signing_key block for {judgement.fingerprint}."
+            "the registry may serve an outdated copy of the key. If the publisher has renewed it, set "
+            "`public_key` to the renewed copy in the policy's `signing_key` block for "
+            f"{judgement.fingerprint}"
         )
     return Problem(
         code=ProblemCode.SIGNING_KEY_EXPIRED,
         severity=Severity.WARNING,
-        message=f"{describe_expiry(judgement)} The signature is otherwise valid.",
+        message=f"{describe_expiry(judgement)}. The signature is otherwise valid",
         hint=hint,
         source=source,
         cause=Cause(code=ProblemCode.SIGNING_KEY_EXPIRED, subject=judgement.fingerprint),

@@ -25,7 +25,7 @@ class ObservationKind(LabelledEnum):
     REPORTED_BY_TRUSTED_MIRROR = "reported by trusted mirror", "reported by trusted mirror"
     LISTED_BY_MIRROR = "listed by mirror", "listed by mirror"
     COMPUTED_LOCALLY = "computed locally", "computed locally"
-    SIGNED_OTHERWISE = "signed otherwise", "signed otherwise"
+    SIGNED_OTHERWISE = "signed otherwise", "signed (non-GPG)"
 
 
 class ListShape(LabelledEnum):

@@ -162,11 +162,11 @@ def pulse_in_words(pulse: Pulse) -> Iterator[str]:
 
 
 def silent_words(silent: Silent) -> str:
-    return f"{duration(silent.seconds)} without an answer from {silent.host} ({silent.stage.label})"
+    return f"waiting for {silent.host} ({silent.stage.label}, {duration(silent.seconds)})"
 
 
 def retry_words(retry: ScheduledRetry) -> str:
-    return f"{retry.host} is asked again in {duration(retry.seconds)} (attempt {retry.attempt}): {retry.reason}"
+    return f"retrying {retry.host} in {duration(retry.seconds)} (attempt {retry.attempt}): {retry.reason}"
 
 
 def arriving_words(pulse: Pulse) -> str:

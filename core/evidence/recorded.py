@@ -41,7 +41,7 @@ class RecordedEvidence(Struct, frozen=True, kw_only=True):
     @property
     def maker(self) -> str:
         """The creator, for display."""
-        return self.signer if self.vouched else "whoever made it"
+        return self.signer if self.vouched else "an unverified author"
 
 
 def age_in_words(age: timedelta) -> str:

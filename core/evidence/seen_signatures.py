@@ -81,19 +81,19 @@ def signature_in_words(seen: SeenSignature) -> str:
     date = f" on {seen.signed_at:%Y-%m-%d}" if seen.signed_at else ""
     detail = f": {seen.detail}" if seen.detail else ""
     if seen.state is EvidenceState.GOOD:
-        untrusted = "" if seen.rule else ", whom no rule of the policy names for this provider"
-        unbound = ", which itself names neither provider nor version," if seen.document.kind in _UNBOUND else ""
+        untrusted = "" if seen.rule else ", but the policy does not trust this signer for this provider"
+        unbound = ", which does not identify the provider or version," if seen.document.kind in _UNBOUND else ""
         return f"{document}{unbound} is signed{date} by {signer} ({seen.scheme}){untrusted}{detail}"
     if seen.state is EvidenceState.NO_KNOWN_KEY:
-        attribution = f" that names itself {signer}" if signer else ""
-        return f"{document} is signed by an unknown key{attribution} ({seen.scheme}), which proves nothing{detail}"
-    attribution = f" of {signer}" if signer else ""
-    return f"{document} has a signature{attribution} ({seen.scheme}) that does not count, {seen.state.label}{detail}"
+        attribution = f" claiming to be {signer}" if signer else ""
+        return f"{document} has an unverified {seen.scheme} signature from an unknown key{attribution}{detail}"
+    attribution = f" by {signer}" if signer else ""
+    return f"the {seen.scheme} signature{attribution} on {document} is not accepted ({seen.state.label}){detail}"
 
 
 def signature_evidence(seen: SeenSignature) -> tuple[str, ...]:
-    claims = tuple(f"the signer states {name}: {value}" for name, value in seen.claims)
-    proven = "time proven" if seen.signed_at else "no time proven"
+    claims = tuple(f"the signer claims {name}: {value}" for name, value in seen.claims)
+    proven = "verified timestamp" if seen.signed_at else "no verified timestamp"
     return (
         *((seen.signer.name,) if seen.signer.name else ()),
         f"{seen.document.kind} {seen.document.digest}",

@@ -54,7 +54,7 @@ def _of_package(package: PackageFacts, kind: SourceKind, settings: ClientSetting
         yield package.h1_directory, f"computed from the {package.platform} package"
     if kind is SourceKind.DIRECT or settings.client is Client.OPENTOFU:
         for advertised in sorted(package.promised):
-            yield advertised, f"the {package.platform} package matches what its source promised"
+            yield advertised, f"the {package.platform} package matches the hash listed by its source"
     if kind is SourceKind.FILESYSTEM_MIRROR and settings.client is Client.OPENTOFU and package.zh is not None:
         yield package.zh, f"computed from the {package.platform} archive in the filesystem mirror"
 

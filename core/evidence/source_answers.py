@@ -68,10 +68,10 @@ class Problem(Struct, frozen=True, kw_only=True):
 class Outcome(LabelledEnum):
     """The result of a query. NOT_THERE is a definite response; NO_ANSWER is a failure to get one."""
 
-    ANSWERED = "answered", "answered"
-    NOT_THERE = "not there", "not there"
-    NO_ANSWER = "no answer", "no answer"
-    NOT_ASKED = "not asked", "not asked"
+    ANSWERED = "answered", "responded"
+    NOT_THERE = "not there", "not found"
+    NO_ANSWER = "no answer", "unavailable"
+    NOT_ASKED = "not asked", "not queried"
 
 
 class PackageFacts(Struct, frozen=True, kw_only=True):

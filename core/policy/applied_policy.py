@@ -101,7 +101,7 @@ def _mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], frozenset[s
     trusted = {id_: rule for id_, (is_trusted, rule) in matched.items() if is_trusted}
     distrusted = frozenset(id_ for id_, (is_trusted, _) in matched.items() if not is_trusted)
     unqueried = tuple(
-        f"{location}, which {rule} trusts, is not among the sources"
+        f"trusted mirror {location} ({rule}) was not queried"
         for location, (is_trusted, rule) in rules.items()
         if is_trusted and location not in locations.values()
     )
@@ -155,9 +155,8 @@ def _alarms(answer: SourceAnswer, keys: tuple[TrustedKey, ...], pins: Pins) -> I
         yield Problem(
             code=ProblemCode.KEY_CHANGED,
             severity=Severity.ERROR,
-            message=f"the signing key has changed: the signature is by {actual}, and {pins.rules} names {names}",
-            hint="ask the provider's maintainers whether they changed their key, by another way than the registry;"
-            " approve nothing before they answer",
+            message=f"the signing key changed: the release is signed by {actual}, but {pins.rules} pins {names}",
+            hint="before approving, confirm the new key with the publisher through a channel other than the registry",
             source=answer.source.id,
         )
     elif not by_document and documents_read(answer):
@@ -175,12 +174,12 @@ def _missing(answer: SourceAnswer, pins: Pins, names: str) -> Problem:
         None,
     )
     if rejected is None:
-        message = f"nothing here is signed by the key that {pins.rules} names: {names}"
-        hint = "a registry that drops its keys makes the clients skip the signature; ask the provider's maintainers"
+        message = f"the release is not signed by the pinned key {names} ({pins.rules})"
+        hint = "contact the publisher. `init` may skip signature verification when the registry serves no keys"
     else:
         reason = rejected.refused or rejected.state.label
-        message = f"the signature by {rejected.fingerprint}, which {pins.rules} names, does not count: {reason}"
-        hint = "ask the provider's maintainers for a release with a good signature of their current key"
+        message = f"the signature by pinned key {rejected.fingerprint} ({pins.rules}) is not accepted: {reason}"
+        hint = "ask the publisher for a release signed with their current key"
     return Problem(
         code=ProblemCode.PINNED_KEY_MISSING,
         severity=Severity.ERROR,

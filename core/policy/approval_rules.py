@@ -33,7 +33,9 @@ class ApprovalRules:
         """Parse the block, reporting an error if it is a duplicate."""
         if self._line:
             self._diagnostics.add(
-                block.line, f"approvals are spoken of on line {self._line} already", hint="keep one of the two"
+                block.line,
+                f"duplicate `approvals` block (first defined on line {self._line})",
+                hint="remove one of the blocks",
             )
         self._line = block.line
         error_count = len(self._diagnostics.diagnostics)
@@ -42,7 +44,7 @@ class ApprovalRules:
         if (from_change, signed, signers_path, revoked) == (None, None, None, None):
             if len(self._diagnostics.diagnostics) == error_count:
                 self._diagnostics.add(
-                    block.line, "this block says nothing of approvals", hint=f"set {', '.join(SETTINGS)}, or remove it"
+                    block.line, "the `approvals` block is empty", hint=f"remove it or set one of: {', '.join(SETTINGS)}"
                 )
             return
         self.from_change, self.signed = bool(from_change), bool(signed)
@@ -56,8 +58,8 @@ class ApprovalRules:
         if path.startswith(("/", "..")) or "\\" in path:
             self._diagnostics.add(
                 named.line,
-                f"{shown_name(named.value)} does not lie in the policy's folder, nor below it",
-                hint="write where the list of allowed signers lies from there, such as keys/allowed_signers",
+                f"{shown_name(named.value)} is outside the policy's directory",
+                hint="use a path relative to the policy file, for example keys/allowed_signers",
             )
             return
         if self._files is None:
@@ -74,6 +76,8 @@ class ApprovalRules:
                 return read_key_name(text.value, SignatureScheme.SSHSIG)
             read_minisign_key(text.value)
         except InputError as error:
-            self._diagnostics.add(text.line, f"{shown_name(text.value)} is no key: {error.message}", hint=error.hint)
+            self._diagnostics.add(
+                text.line, f"{shown_name(text.value)} is not a valid key: {error.message}", hint=error.hint
+            )
             return None
         return text.value

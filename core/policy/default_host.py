@@ -29,5 +29,5 @@ def find_default_host_misses(policy: Policy, address: ProviderAddress) -> Iterat
                 severity=Severity.WARNING,
                 message=f'{block.rule} does not apply to {address}, because "{missed}" means'
                 f' "{missed.hostname}/{missed}"',
-                hint=f'Add "{address.hostname.display}/{missed}" to the rule\'s `providers`.',
+                hint=f'add "{address.hostname.display}/{missed}" to the rule\'s `providers`',
             )

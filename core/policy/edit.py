@@ -21,8 +21,8 @@ from lockwarden.core.values.mirror_locations import mirror_location
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 HEADER: Final = """\
-# What the providers of this repository must be signed with, and which mirrors are trusted.
-# Lockwarden holds every lock file of the repository against it.
+# Trusted signing keys and mirrors for the providers in this repository.
+# Lockwarden checks every lock file in the repository against this policy.
 """
 _ANYWHERE: Final = Path("/")
 """Base for relative paths when comparing the policy before and after an edit."""
@@ -70,13 +70,13 @@ def _added(policy: Policy, block: str, rule: TrustedKey | TrustedMirror) -> byte
         after = read_policy(data, path=path, folder=_ANYWHERE)
     except PolicyError as error:
         raise OwnFileEditError(
-            f"{path} cannot get this rule: {error.diagnostics[0].message}",
-            hint=error.hint or "look at what the file says already",
+            f"cannot add the rule to {path}: {error.diagnostics[0].message}",
+            hint=error.hint or "check the existing rules in the file",
         ) from error
     keys, mirrors = len(before.keys), len(before.mirrors)
     existing = replace(after, data=before.data, keys=after.keys[:keys], mirrors=after.mirrors[:mirrors])
     new: tuple[TrustedKey | TrustedMirror, ...] = (*after.keys[keys:], *after.mirrors[mirrors:])
     added = [replace(new_rule, rule=_NO_RULE) for new_rule in new]
     if existing != before or added != [rule] or not data.startswith(policy.data):
-        raise OwnFileEditError(f"{path} would not say exactly this rule and what it said before")
+        raise OwnFileEditError(f"cannot add the rule to {path}: the edited file would not contain the expected rules")
     return data

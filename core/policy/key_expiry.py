@@ -83,13 +83,13 @@ def _report(judgement: KeyJudgement, rule: Rule | None, severity: Severity, sour
         yield Problem(
             code=ProblemCode.SIGNING_KEY_REVOKED,
             severity=severity,
-            message=f"Signing key {judgement.key_id} is revoked in the policy's copy of the key.",
-            hint="Upgrade to a release that is signed with the publisher's current key.",
+            message=f"signing key {judgement.key_id} is revoked in the policy's copy of the key",
+            hint="upgrade to a release that is signed with the publisher's current key",
             source=source,
         )
     elif judgement.state is not SignatureState.GOOD:
         problem = build_expiry_warning(judgement, source=source)
         if rule is not None:
-            message = f"{describe_expiry(judgement)} The policy requires unexpired keys ({rule})."
+            message = f"{describe_expiry(judgement)}. The policy requires unexpired keys ({rule})"
             problem = replace(problem, severity=severity, message=message, cause=None)
         yield problem

@@ -67,9 +67,11 @@ class OtherSigners:
         """Load the `public_key` file, if the scheme needs one, and check it against the block's fingerprint."""
         setting = block.text("public_key", required=scheme is SignatureScheme.COSIGN_KEY)
         if setting is not None and scheme in DOCUMENT_SCHEMES:
-            reason = "the signature holds the key" if scheme is SignatureScheme.SSHSIG else "the block names it whole"
+            reason = (
+                "the signature contains the key" if scheme is SignatureScheme.SSHSIG else "the block label is the key"
+            )
             self._diagnostics.add(
-                setting.line, f"a key of {scheme} needs no public_key: {reason}", hint="remove the setting"
+                setting.line, f"`public_key` does not apply to {scheme} keys: {reason}", hint="remove the setting"
             )
             return b""
         data = None if setting is None else self._named_file(setting)
@@ -79,8 +81,9 @@ class OtherSigners:
         if actual is not None and fingerprint is not None and actual != fingerprint:
             self._diagnostics.add(
                 setting.line,
-                f"the key in {shown_name(setting.value)} is {actual}, and the block is of another",
-                hint="name the key that is meant; nobody else's may slip in by its file",
+                f"fingerprint mismatch: the key in {shown_name(setting.value)} is {actual}, not the one in the "
+                "block label",
+                hint="check which key is correct, then fix the label or `public_key`",
             )
         return data
 
@@ -126,13 +129,13 @@ class OtherSigners:
 def owner_of(block: BlockReader) -> str:
     owner = block.text("owner")
     if owner is not None and len(owner.value) > LONGEST_OWNER:
-        block.diagnostics.add(owner.line, f"the owner's name has more than {LONGEST_OWNER} characters")
+        block.diagnostics.add(owner.line, f"`owner` must be at most {LONGEST_OWNER} characters")
     return "" if owner is None else owner.value
 
 
 def required_scheme(text: str) -> SignatureScheme:
     """Parse an element of `signatures`. Raises InputError."""
-    return _scheme(text, SUPPORTED_SCHEMES, "no signature of the scheme {} can be checked here")
+    return _scheme(text, SUPPORTED_SCHEMES, "cannot require the signature scheme {}")
 
 
 def _key_name(text: str, scheme: SignatureScheme) -> str:
@@ -143,22 +146,23 @@ def _key_name(text: str, scheme: SignatureScheme) -> str:
         read_minisign_key(text)
     except InputError as error:
         raise InputError(
-            f"{shown_name(text)} is not a key of {scheme}: {error.message}", hint="write the second line of its file"
+            f"{shown_name(text)} is not a valid {scheme} key: {error.message}",
+            hint="use the second line of the public key file",
         ) from error
     return text
 
 
 def _key_scheme(text: str) -> SignatureScheme:
     if text == SignatureScheme.SIGSTORE:
-        raise InputError("sigstore has no keys that last", hint="name who may sign in a signing_identity block")
-    return _scheme(text, KEY_SCHEMES | {SignatureScheme.GPG}, "no key of the scheme {} can be named here")
+        raise InputError("sigstore does not use long-lived keys", hint="use a `signing_identity` block instead")
+    return _scheme(text, KEY_SCHEMES | {SignatureScheme.GPG}, "cannot use the key scheme {}")
 
 
 def _scheme(text: str, known: frozenset[SignatureScheme], refusal: str) -> SignatureScheme:
     if text in known:
         return SignatureScheme(text)
     suffix = ", which is not supported yet" if text in set(SignatureScheme) else ""
-    raise InputError(refusal.format(shown_name(text)) + suffix, hint=f"the schemes are {', '.join(sorted(known))}")
+    raise InputError(refusal.format(shown_name(text)) + suffix, hint=f"use one of: {', '.join(sorted(known))}")
 
 
 def _fingerprint_in(name: str, data: bytes) -> str:
@@ -166,16 +170,16 @@ def _fingerprint_in(name: str, data: bytes) -> str:
         spki = spki_of(data)
         load_key(spki)
     except InputError as error:
-        raise InputError(f"{shown_name(name)} cannot be used: {error.message}", hint=error.hint) from error
+        raise InputError(f"cannot use {shown_name(name)}: {error.message}", hint=error.hint) from error
     return fingerprint_of(spki)
 
 
 def _exact(name: str, text: str) -> str:
     if len(text) > _LONGEST_IDENTITY:
-        raise InputError(f"the {name} has more than {_LONGEST_IDENTITY} characters")
+        raise InputError(f"`{name}` must be at most {_LONGEST_IDENTITY} characters")
     if "*" in text or text.startswith("^") or text.endswith("$"):
         raise InputError(
-            f"the {name} {shown_name(text)} looks like a pattern, and whole texts are compared",
-            hint="write it as it stands in the certificate; {version} alone stands for something else",
+            f"`{name}` must be an exact value, but {shown_name(text)} looks like a pattern",
+            hint="copy the value from the certificate. `{version}` is the only supported placeholder",
         )
     return text

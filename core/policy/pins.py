@@ -88,18 +88,18 @@ class Pins(Struct, frozen=True, kw_only=True):
         """
         match seen:
             case SignedBy() if seen.fingerprint not in self.fingerprints:
-                return f"{self.rules} does not name this key for the provider"
+                return f"this key is not pinned for the provider ({self.rules})"
             case ReportedByRegistry() if hash_.scheme == H1 and seen.platform in self.platforms:
                 # An unsigned h1 is checked against its platform's package, which is signed.
                 return ""
             case ReportedByRegistry() if hash_ not in self.signed:
-                return f"no signature of a key that {self.rules} names covers it"
+                return f"the hash is not signed by a pinned key ({self.rules})"
             case ReportedByTrustedMirror() if hash_ not in self.signed:
-                return f"{self.rules} names the keys that count, and not this mirror"
+                return f"the policy pins signing keys and does not trust this mirror ({self.rules})"
             case ComputedLocally() if not by_origin and seen.package_zh in self.signed_otherwise:
                 return ""
             case ComputedLocally() if seen.package_zh is None or seen.package_zh not in self.signed:
-                return f"no signature of a key that {self.rules} names covers the package"
+                return f"the package is not signed by a pinned key ({self.rules})"
             case _:
                 return ""
 

@@ -47,10 +47,10 @@ _KINDS: Final[Mapping[str, BlockKind]] = {
         label="the full fingerprint of the key", settings=("scheme", "owner", "public_key", "providers", "not_after")
     ),
     SIGNING_IDENTITY: BlockKind(
-        label="a name for people",
+        label="a descriptive name",
         settings=("issuer", "subject", "source_repository", "source_ref", "trusted_root", "providers"),
     ),
-    MIRROR: BlockKind(label="where the mirror is", settings=("trusted", "providers")),
+    MIRROR: BlockKind(label="the mirror's URL or directory", settings=("trusted", "providers")),
     REQUIRE: BlockKind(
         label="",
         settings=("providers", "signed", "unexpired_keys", "signatures", "platforms", "schemes", "hosts", "namespaces"),
@@ -164,8 +164,8 @@ class _Reader:
         if block.text("not_after") is not None:
             self._diagnostics.add(
                 block.line_of("not_after"),
-                "a GPG key has no not_after, because the key declares its own expiry",
-                hint='Remove the setting, or name the scheme of the key, such as `scheme = "cosign-key"`.',
+                "`not_after` does not apply to GPG keys, which declare their own expiry",
+                hint='remove the setting, or specify the key scheme, for example `scheme = "cosign-key"`',
             )
         if self._clean(before):
             self.keys.append(
@@ -191,7 +191,7 @@ class _Reader:
             self._diagnostics.add(
                 public_key.line,
                 f"{shown_name(public_key.value)} does not contain the key {fingerprint}",
-                hint=f"Create the file with `gpg --armor --export {fingerprint}`.",
+                hint=f"create the file with `gpg --armor --export {fingerprint}`",
             )
         return validity
 
@@ -226,8 +226,9 @@ class _Reader:
         if self._clean(before) and not (requires or limits or requirement.unexpired_keys):
             self._diagnostics.add(
                 block.line,
-                "this block requires nothing of its providers",
-                hint="set signed = true, signatures, platforms, schemes, hosts or namespaces, or remove the block",
+                "this `require` block has no requirements",
+                hint="set `signed = true`, `signatures`, `platforms`, `schemes`, `hosts` or `namespaces`, or "
+                "remove the block",
             )
         self.requirements.append(requirement)
 
@@ -251,14 +252,14 @@ class _Reader:
 def _scheme(text: str) -> str:
     if text not in PREFERRED_SCHEMES:
         bare = text.rstrip(":").lower()
-        hint = f"did you mean {bare}?" if bare in PREFERRED_SCHEMES else "the schemes are h1 and zh"
-        raise InputError(f"no client can check a hash of the scheme {shown_name(text)}", hint=hint)
+        hint = f"did you mean {bare}?" if bare in PREFERRED_SCHEMES else "use h1 or zh"
+        raise InputError(f"unsupported hash scheme {shown_name(text)}", hint=hint)
     return text
 
 
 def _host(text: str) -> str:
     if text == "*":
-        raise InputError("“*” is not a host", hint="every host is allowed when the setting is left out")
+        raise InputError("“*” is not a valid hostname", hint="omit `hosts` to allow all hosts")
     return Hostname.parse(text).ascii
 
 
@@ -266,12 +267,13 @@ def _namespace(text: str) -> str:
     try:
         name = normalised_name(text, allow_underscores=True)[1]
     except DomainNameError as error:
-        raise InputError(f"{shown_name(text)} is not a namespace: {error}", hint=_NAMESPACES) from error
+        raise InputError(f"{shown_name(text)} is not a valid namespace: {error}", hint=_NAMESPACES) from error
     if any(forbidden in variant for forbidden in (".", "--") for variant in (text, name)):
         raise InputError(
-            f"{shown_name(text)} is not a namespace, which has neither dots nor double dashes", hint=_NAMESPACES
+            f"{shown_name(text)} is not a valid namespace: dots and consecutive dashes are not allowed",
+            hint=_NAMESPACES,
         )
     return name
 
 
-_NAMESPACES: Final = "write names such as hashicorp, without a host and without an asterisk"
+_NAMESPACES: Final = "use a name such as hashicorp, without a hostname or wildcard"

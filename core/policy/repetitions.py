@@ -27,7 +27,7 @@ def complain_of_repetitions(
         _of_keys(keys), _of_others(others), _of_mirrors(mirrors), _of_requirements(requirements)
     ):
         if identity in seen:
-            diagnostics.add(line, f"this block says the same as the one on line {seen[identity]}", hint="remove one")
+            diagnostics.add(line, f"duplicate of the block on line {seen[identity]}", hint="remove one of the blocks")
         seen.setdefault(identity, line)
     _complain_of_contradictions(mirrors, diagnostics)
 
@@ -75,7 +75,6 @@ def _complain_of_contradictions(mirrors: Iterable[TrustedMirror], diagnostics: B
             if first.trusted is not mirror.trusted:
                 diagnostics.add(
                     mirror.rule.line,
-                    f"whether this mirror is trusted for {pattern} is said on line {first.rule.line} already,"
-                    " and otherwise",
-                    hint="keep one of the two",
+                    f"`trusted` for this mirror and {pattern} conflicts with the block on line {first.rule.line}",
+                    hint="remove one of the blocks",
                 )

@@ -30,13 +30,13 @@ _CODES: Final[Mapping[EvidenceState, tuple[ProblemCode, Severity]]] = {
     EvidenceState.LOG_UNKNOWN: (ProblemCode.OTHER_SIGNATURE_LOG, Severity.WARNING),
 }
 _HINTS: Final[Mapping[ProblemCode, str]] = {
-    ProblemCode.OTHER_SIGNATURE_UNKNOWN: "only a key that the policy names counts; get it from its owner, by another"
-    " way than the registry",
-    ProblemCode.OTHER_SIGNATURE_UNSUPPORTED: "ask whoever signs for a signature that can be checked here",
-    ProblemCode.OTHER_SIGNATURE_IDENTITY: "compare the identity with the one that the policy names, letter by letter",
-    ProblemCode.OTHER_SIGNATURE_LOG: "ask whoever signs for the log's proof, or take a newer trusted root",
+    ProblemCode.OTHER_SIGNATURE_UNKNOWN: "to trust this key, get it from its owner through a channel other than the registry and add it to the "
+    "policy",
+    ProblemCode.OTHER_SIGNATURE_UNSUPPORTED: "ask the signer for a signature in a supported format",
+    ProblemCode.OTHER_SIGNATURE_IDENTITY: "compare the identity with the policy's `signing_identity` block. They must match exactly",
+    ProblemCode.OTHER_SIGNATURE_LOG: "ask the signer for a transparency log proof, or update the trusted root",
 }
-_ASK: Final = "ask whoever signs these packages, by another way than the registry"
+_ASK: Final = "contact the signer through a channel other than the registry"
 
 
 def signature_problems(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
@@ -49,8 +49,8 @@ def signature_problems(audit: Audit, *, ruled: bool) -> Iterator[Problem]:
             yield Problem(
                 code=ProblemCode.SIGNATURES_UNASKED,
                 severity=Severity.WARNING if ruled and not signed else Severity.NOTE,
-                message=f"whether {result.source.id} has other signatures is not fully known: {gap}",
-                hint="ask again when the registry answers; nothing is unsigned because nobody could look",
+                message=f"could not finish looking for non-GPG signatures on {result.source.id}: {gap}",
+                hint="check again when the registry is available. This does not mean that the package is unsigned",
                 source=result.source.id,
             )
 

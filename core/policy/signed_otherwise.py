@@ -106,5 +106,9 @@ def _holds(key: OtherKey, seen: SeenSignature, now: datetime) -> bool:
 
 def _ended(named: Sequence[OtherKey], seen: SeenSignature) -> str:
     last = max(key.not_after for key in named if key.not_after is not None)
-    timing = f"signed {seen.signed_at:%Y-%m-%d}" if seen.signed_at else "no time is proven for the signature"
-    return f"{named[0].rule} lets it sign until {last:%Y-%m-%d}, and {timing}"
+    timing = (
+        f"the signature is dated {seen.signed_at:%Y-%m-%d}"
+        if seen.signed_at
+        else "the signature has no verified timestamp"
+    )
+    return f"the key expired on {last:%Y-%m-%d} ({named[0].rule}) and {timing}"

@@ -28,11 +28,11 @@ def by_identities(
             fields = ", ".join(_differences(verified.signer, rule, version))
             if not fields:
                 return replace(verified, rule=str(rule.rule))
-            detail = f"{rule.rule} names another {fields}"
+            detail = f"{rule.rule} requires a different {fields}"
             verified = replace(verified, state=EvidenceState.IDENTITY_MISMATCH, detail=detail)
         if best is None or verified.state is EvidenceState.IDENTITY_MISMATCH:
             best = verified
-    return best or replace(seen, detail="the policy names no identity for this provider, so it was not verified")
+    return best or replace(seen, detail="not verified because the policy has no signing identity for this provider")
 
 
 def _differences(signer: Signer, rule: TrustedIdentity, version: str) -> Iterator[str]:

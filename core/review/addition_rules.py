@@ -1,4 +1,4 @@
-"""Decides which hashes `lock`, `resolve` and bulk approvals must not add.
+"""Decide which hashes `lock`, `resolve` and bulk approvals must not add.
 
 A hash is restricted if locking it would violate the policy, or if it may belong to a package that an untrusted mirror
 has swapped. Commands read the result from `HashRow.restriction`.
@@ -125,7 +125,7 @@ def report_withheld(
         Problem(
             code=ProblemCode.HASHES_WITHHELD,
             severity=Severity.WARNING,
-            message=f"Hashes for {', '.join(sorted(names))} will not be added automatically: {restriction.reason}",
+            message=f"hashes for {', '.join(sorted(names))} will not be added automatically: {restriction.reason}",
             hint=restriction.hint,
         )
         for restriction, names in platforms.items()

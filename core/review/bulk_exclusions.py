@@ -21,9 +21,9 @@ def refusal_in_range(row: HashRow, chosen: Decision, *, alarmed: bool) -> str:
     Removing a hash or clearing its decision is always allowed, because it cannot help an attacker.
     """
     if row.objects and chosen is Decision.KEEP:
-        return "a finding is kept one by one only"
+        return "findings must be kept individually"
     if alarmed and chosen in {Decision.KEEP, Decision.ADD}:
-        return "the signing key has changed, so each is decided alone"
+        return "the signing key changed, so hashes must be approved individually"
     if row.restriction is not None and chosen is Decision.ADD and not row.locked:
         return "not allowed by the policy" if row.violates_policy else "unmatched mirror package, add hashes one by one"
     return ""

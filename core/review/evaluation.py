@@ -31,7 +31,7 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_LETTERS: Final = "read it letter by letter: letters of other alphabets can look like those that you expect"
+_LETTERS: Final = "check the spelling. Letters from other alphabets can look like ASCII letters"
 
 
 def review_provider(
@@ -127,7 +127,8 @@ def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.INTERNATIONAL_HOST,
             severity=Severity.NOTE,
-            message=f"the host {host.display} is {host.ascii}: {'; '.join(foreign_letters(host.display))}",
+            message=f"the hostname {host.display} ({host.ascii}) contains non-ASCII letters: "
+            f"{'; '.join(foreign_letters(host.display))}",
             hint=_LETTERS,
         )
     name = f"{entry.address.namespace}/{entry.address.type}"
@@ -135,7 +136,7 @@ def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.INTERNATIONAL_NAME,
             severity=Severity.NOTE,
-            message=f"the name {name} has letters beyond ASCII: {'; '.join(foreign)}",
+            message=f"the name {name} contains non-ASCII letters: {'; '.join(foreign)}",
             hint=_LETTERS,
         )
     yield from moved_problems(entry)
@@ -145,17 +146,16 @@ def _about_the_entry(entry: LockedProvider) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.ACCEPTS_ANY_PACKAGE,
             severity=Severity.ERROR,
-            message=f"the entry for {entry.address} has no hash of a scheme that the clients know, so every client"
-            " accepts any package for it",
-            hint="add its hashes, or remove the entry when nothing needs the provider",
+            message=f"{entry.address} has no h1 or zh hash, so `init` will accept any package",
+            hint="add the provider's hashes, or remove the entry if the provider is unused",
         )
     elif not any(hash_.usable for hash_ in entry.hash_set):
         yield Problem(
             code=ProblemCode.REFUSES_EVERY_ARCHIVE,
             severity=Severity.ERROR,
-            message=f"no hash of the entry for {entry.address} can ever match, so every client refuses every archive",
+            message=f"{entry.address} has no valid hash, so `init` will reject every archive",
             hint=Hint(
-                "put the right hashes in their place: “lockwarden lock” adds what the sources can vouch for",
+                "remove the invalid hashes and run `lockwarden lock`",
                 Action.REPLACE_HASHES,
             ),
         )

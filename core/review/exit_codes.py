@@ -58,12 +58,12 @@ def code_of_failure(error: SourceError | ArchiveError) -> ExitCode:
 def in_words(code: ExitCode) -> str:
     match code:
         case ExitCode.NOTHING_TO_OBJECT:
-            return "nothing to object to"
+            return "passed"
         case ExitCode.FINDINGS:
-            return "findings: something speaks against committing the lock file"
+            return "failed: the lock file has findings"
         case ExitCode.UNUSABLE_INPUT:
-            return "wrong usage, or input that cannot be read"
+            return "invalid usage or unreadable input"
         case ExitCode.INCOMPLETE:
-            return "something was not asked or did not answer, and nothing worse was found"
+            return "incomplete: no findings, but some checks could not be performed"
         case _:
             assert_never(code)

@@ -17,7 +17,7 @@ def name_problems(name: str) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.LOCK_FILE_NAME_ALIKE,
             severity=Severity.ERROR,
-            message=f"{name} is not {LOCK_FILE_NAME}, and disks that cannot tell the two apart, as on macOS or Windows,"
-            " make one file of them: clients there may read this one",
-            hint="remove it, or rename it",
+            message=f"{name} collides with {LOCK_FILE_NAME} on file systems such as those of macOS and Windows, "
+            "where `init` may read it instead",
+            hint="remove or rename the file",
         )

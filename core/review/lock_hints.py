@@ -1,4 +1,4 @@
-"""Replaces hints that recommend `lock` where `lock` would refuse to add the hashes."""
+"""Replace hints that recommend `lock` where `lock` would refuse to add the hashes."""
 
 from __future__ import annotations
 

@@ -25,7 +25,7 @@ _NAMED: Final = 2
 _ADVICE: Final = Reason(
     kind=ReasonKind.HINT,
     tone=Tone.ADVICE,
-    text="drop it: a client would accept the other provider's package in place of this one's",
+    text="remove this hash. With it, `init` would accept the other provider's package in place of this one",
 )
 _Owner = tuple[ProviderAddress, Version]
 
@@ -78,7 +78,7 @@ def _told(provider: ProviderReview, owners: Mapping[Hash, frozenset[_Owner]]) ->
 
 
 def _with_owners(row: HashRow, owners: Iterable[_Owner]) -> HashRow:
-    text = f"belongs to {_named(owners)}, whose own sources have it"
+    text = f"belongs to {_named(owners)}, according to that provider's sources"
     if any(reason.text == text for reason in row.reasons):
         return row
     if not row.objects:

@@ -136,13 +136,13 @@ def _lines(before: PackageFile | None, after: PackageFile | None, room: _Room) -
     texts: list[list[str]] = []
     for file in (before, after):
         if file is not None and file.content is None:
-            return (), "its text is not known any more" if file.size is None else "it is too large"
+            return (), "content no longer available" if file.size is None else "file too large"
         text = [] if file is None or file.content is None else _text(file.content)
         if text is None:
-            return (), "it is no text"
+            return (), "binary file"
         texts.append(text)
     if room.lines <= 0:
-        return (), "there are more lines than are shown"
+        return (), "diff size limit reached"
     old, new = texts
     lines = [_shown(line) for line in _unified(old, new, room)]
     included = tuple(lines[: min(_MAX_LINES, room.lines)])
@@ -174,5 +174,5 @@ def _unified(before: list[str], after: list[str], room: _Room) -> list[str]:
 
 
 def _shown(line: str) -> str:
-    line = line.replace("\n", " (no line feed at the end)")
+    line = line.replace("\n", " (no newline at end of file)")
     return line if len(line) <= _MAX_LINE else f"{line[:_MAX_LINE]}… ({len(line) - _MAX_LINE} more characters)"

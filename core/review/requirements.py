@@ -37,14 +37,14 @@ def place_problems(address: ProviderAddress, requirements: Sequence[PolicyRequir
                 code=ProblemCode.HOST_NOT_ALLOWED,
                 severity=Severity.ERROR,
                 message=f"{requirement.rule} does not allow providers from {_spelt(address.hostname)}",
-                hint=f"it allows {_names(requirement.hosts)}",
+                hint=f"use an allowed host: {_names(requirement.hosts)}",
             )
         if requirement.namespaces is not None and address.namespace not in requirement.namespaces:
             yield Problem(
                 code=ProblemCode.NAMESPACE_NOT_ALLOWED,
                 severity=Severity.ERROR,
-                message=f"{requirement.rule} does not allow providers of the namespace {address.namespace}",
-                hint=f"it allows {_names(requirement.namespaces)}",
+                message=f"{requirement.rule} does not allow providers from the namespace {address.namespace}",
+                hint=f"use an allowed namespace: {_names(requirement.namespaces)}",
             )
 
 
@@ -108,15 +108,15 @@ def _unsigned(
         yield Problem(
             code=ProblemCode.NOT_SIGNED,
             severity=Severity.ERROR,
-            message=f"{len(unsigned)} locked {subject} not covered by any signature that counts, such as {unsigned[0]},"
-            f" and {requirement.rule} requires one",
+            message=f"{requirement.rule} requires a signature, but {len(unsigned)} locked {subject} not covered by an "
+            f"accepted one (such as {unsigned[0]})",
             hint=f"{_to_be_signed(evidence)}, or record an approval of the hashes",
         )
 
 
 def _to_be_signed(evidence: Evidence) -> str:
     if evidence.origin is None:
-        return f"add the source “direct”, so that {evidence.origin_name} is asked for signatures"
+        return f"add the `direct` source to get signatures from {evidence.origin_name}"
     return "ask the provider's maintainers to publish their signing key"
 
 
@@ -186,13 +186,12 @@ def _without_signature(
     yield Problem(
         code=ProblemCode.SIGNATURE_REQUIRED,
         severity=Severity.ERROR,
-        message=f"no {scheme} signature that counts covers {subject}, and {requirement.rule} requires one",
-        hint=Hint(
-            "record approvals of the hashes, and have them signed: lockwarden approve-sign", Action.APPROVE_AND_SIGN
-        )
+        message=f"{requirement.rule} requires a {scheme} signature, but no accepted one covers {subject}",
+        hint=Hint("approve the hashes, then sign the approvals with `lockwarden approve-sign`", Action.APPROVE_AND_SIGN)
         if scheme in DOCUMENT_SCHEMES
         else Hint(
-            "see which signatures were found and why they do not count: lockwarden keys", Action.INSPECT_SIGNATURES
+            "run `lockwarden keys` to see which signatures were found and why they were rejected",
+            Action.INSPECT_SIGNATURES,
         ),
     )
 
@@ -204,8 +203,8 @@ def _schemes(entry: LockedProvider, requirement: PolicyRequirement) -> Iterator[
                 code=ProblemCode.SCHEME_REQUIRED,
                 subject=scheme,
                 severity=Severity.ERROR,
-                message=f"the entry for {entry.address} has no usable {scheme} hash, which {requirement.rule} requires",
-                hint=Hint("“lockwarden lock” adds what the sources can vouch for", Action.LOCK_HASHES),
+                message=f"{entry.address} has no usable {scheme} hash (required by {requirement.rule})",
+                hint=Hint("run `lockwarden lock` to add the missing hashes", Action.LOCK_HASHES),
             )
 
 
@@ -223,32 +222,30 @@ def _platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyReq
             if confirmed & entry.hash_set:
                 continue
             subject = f"{scheme}:{platform}"
-            description = f"{scheme} hash of {platform}" if scheme else f"hash of {platform}"
+            description = f"{scheme} hash for {platform}" if scheme else f"hash for {platform}"
             if confirmed:
                 yield Problem(
                     code=ProblemCode.PLATFORM_REQUIRED,
                     subject=subject,
                     severity=Severity.ERROR,
-                    message=f"no {description} is locked, which {requirement.rule} requires",
-                    hint=Hint(
-                        f"“lockwarden lock --platform {platform}” adds it", Action.LOCK_PLATFORM, platform=platform
-                    ),
+                    message=f"missing {description} (required by {requirement.rule})",
+                    hint=Hint(f"run `lockwarden lock --platform {platform}`", Action.LOCK_PLATFORM, platform=platform),
                 )
             elif absent:
                 yield Problem(
                     code=ProblemCode.PLATFORM_REQUIRED,
                     subject=str(platform),
                     severity=Severity.ERROR,
-                    message=f"{evidence.origin_name} has no {platform} package of {evidence.release}, which"
-                    f" {requirement.rule} requires",
-                    hint="choose a version that has one, or take the platform out of the rule",
+                    message=f"{evidence.origin_name} has no {platform} package for {evidence.release} (required by "
+                    f"{requirement.rule})",
+                    hint="use a version that supports this platform, or remove the platform from the rule",
                 )
             elif not any(hash_.scheme in schemes and _unchecked(hash_, evidence) for hash_ in entry.hash_set):
                 yield Problem(
                     code=ProblemCode.PLATFORM_UNCHECKED,
                     subject=subject,
                     severity=Severity.WARNING,
-                    message=f"it is not known whether the {description} is locked, which {requirement.rule} requires",
+                    message=f"could not check whether the {description} is locked (required by {requirement.rule})",
                     hint=_to_know(platform, evidence),
                 )
 
@@ -257,10 +254,10 @@ def _to_know(platform: Platform, evidence: Evidence) -> str:
     origin = evidence.origin
     package = None if origin is None else origin.package(platform)
     if package is not None and package.outcome is not Outcome.NOT_ASKED:
-        return package.hint or "ask again when the source gives out its package"
+        return package.hint or "check again when the package is available"
     if origin is not None and origin.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED}:
-        return origin.hint or "ask again when the source answers"
-    return Hint(f"look at that platform, too: --platform {platform}", Action.CHECK_REQUIRED_PLATFORM, platform=platform)
+        return origin.hint or "check again when the source is available"
+    return Hint(f"check again with `--platform {platform}`", Action.CHECK_REQUIRED_PLATFORM, platform=platform)
 
 
 def _unchecked(hash_: Hash, evidence: Evidence) -> bool:

@@ -156,13 +156,13 @@ class Review(Struct, frozen=True, kw_only=True):
             [provider for provider in proposed_reviews if provider is not None], self.standards.proposed.problems
         )
         actual = _code_of(self.providers, self.standards.problems)
-        comparison = "too" if code is actual else f"not {int(actual)}"
+        comparison = "as well" if code is actual else f"instead of {int(actual)}"
         return Problem(
             code=ProblemCode.PROPOSED_STANDARDS,
             severity=Severity.NOTE,
-            message="by the policy and the approvals that this change proposes, it would end with exit code"
-            f" {int(code)}, {comparison}",
-            hint="what a change proposes counts once the base has it",
+            message=f"with the policy and approvals proposed in this change, the exit code would be {int(code)} "
+            f"{comparison}",
+            hint="merge the policy and approval changes into the base branch for them to apply",
         )
 
     @property

@@ -29,7 +29,7 @@ from lockwarden.core.values.signature_schemes import Signer
 
 NOT_A_PACKAGE = "not a package"
 UNKNOWN_PLATFORM = "unknown"
-_WAITING = Reason(kind=ReasonKind.AUDIT_PENDING, tone=Tone.OPEN, text="the audit of this provider has not ended yet")
+_WAITING = Reason(kind=ReasonKind.AUDIT_PENDING, tone=Tone.OPEN, text="this provider's audit has not finished")
 
 
 class Moved(StrEnum):
@@ -150,10 +150,10 @@ def _of_another_version(row: HashRow, foreign: Mapping[Hash, LockedElsewhere]) -
     record = foreign[row.hash]
     reportable = alarming(foreign)
     if not reportable or (row.hash not in reportable and not record.undecided):
-        text = f"also of {record.version}, {record.how}: it may be of a file that both releases have"
+        text = f"also recorded for {record.version}, {record.how}. It may be a file that both releases share"
         return replace(row, reasons=(*row.reasons, Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.NOTE, text=text)))
     owner = f"{record.version}, {record.how}"
-    text = f"also of {owner}: {ONE_IS_RIGHT}" if record.undecided else f"belongs to {owner}"
+    text = f"also recorded for {owner} ({ONE_IS_RIGHT})" if record.undecided else f"belongs to {owner}"
     finding = Reason(kind=ReasonKind.OTHER_VERSION, tone=Tone.AGAINST, text=text)
     hint = Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=record.remedy)
     reasons = tuple(reason for reason in row.reasons if reason.tone is not Tone.ADVICE)
@@ -168,13 +168,13 @@ def _held_against(
     approval = standards.approval(entry, row.hash, row.platforms) if row.locked else None
     expired = standards.expired_approval(entry, row.hash, row.platforms) if row.locked else None
     if approval is not None and row.verdict is Verdict.DISOWNED:
-        text = f"the approval of {approval.by} does not count: what the origin disowns is never accepted"
+        text = f"the approval by {approval.by} is ignored: a disowned hash cannot be approved"
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_OVERRULED, tone=Tone.NOTE, text=text, evidence=(str(approval),)),
         )
     elif approval is not None:
-        text = f"approved by {approval.by} on {approval.at:%Y-%m-%d}, until {approval.ends}: {approval.reason}"
+        text = f"approved by {approval.by} on {approval.at:%Y-%m-%d}, valid until {approval.ends}: {approval.reason}"
         without_hints = (reason for reason in reasons if reason.tone is not Tone.ADVICE)
         reasons = (
             Reason(kind=ReasonKind.APPROVED, tone=Tone.FOR, text=text, evidence=(str(approval),)),
@@ -182,16 +182,16 @@ def _held_against(
             *without_hints,
         )
     elif expired is not None:
-        state = f"held until {expired.ends} and no longer counts"
+        state = f"expired after {expired.ends}"
         if expired.is_to_come(standards.today):
-            state = f"claims to be made on {expired.at:%Y-%m-%d}, which is still to come, and does not count"
-        text = f"the approval of {expired.by} {state}"
+            state = f"is ignored because it is dated in the future ({expired.at:%Y-%m-%d})"
+        text = f"the approval by {expired.by} {state}"
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_NOT_CURRENT, tone=Tone.NOTE, text=text, evidence=(str(expired),)),
         )
     elif (proposed := standards.proposed_approval(entry, row.hash, row.platforms)) is not None and row.locked:
-        text = f"the approval of {proposed.by} comes with this change and does not count before the base has it"
+        text = f"the approval by {proposed.by} is part of this change and applies only after it is merged"
         reasons = (
             *reasons,
             Reason(kind=ReasonKind.APPROVAL_PROPOSED, tone=Tone.NOTE, text=text, evidence=(str(proposed),)),
@@ -226,7 +226,7 @@ def _signed(approval: Approval) -> Iterator[Reason]:
     """Report the key that signed the approval, which may not belong to its claimed author."""
     signature = approval.signature
     if signature is not None:
-        text = f"the approval is signed by {signature.who}, {signature.scheme}, serial {signature.serial}"
+        text = f"the approval is signed by {signature.who} with {signature.scheme} (serial {signature.serial})"
         yield Reason(kind=ReasonKind.APPROVAL_SIGNED, tone=Tone.FOR, text=text, evidence=signature.rules)
 
 

@@ -11,15 +11,15 @@ from lockwarden.core.values.labels import LabelledEnum
 class Answer(LabelledEnum):
     """The status of a lock file, worst first."""
 
-    UNREADABLE = "Cannot be read", "Cannot be read"
-    UNWRITTEN = "Could not be written", "Could not be written"
+    UNREADABLE = "Cannot be read", "Unreadable"
+    UNWRITTEN = "Could not be written", "Write failed"
     """The file was reviewed but could not be saved."""
-    FINDINGS = "Do not commit yet", "Do not commit yet"
-    INCOMPLETE = "Not everything was checked", "Not everything was checked"
-    CHECKING = "Still checking", "Still checking"
+    FINDINGS = "Do not commit yet", "Failed"
+    INCOMPLETE = "Not everything was checked", "Incomplete"
+    CHECKING = "Still checking", "Checking"
     READING = "Reading", "Reading"
-    EMPTY = "Locks no provider", "Locks no provider"
-    GOOD = "Nothing to object to", "Nothing to object to"
+    EMPTY = "Locks no provider", "No providers"
+    GOOD = "Nothing to object to", "Passed"
 
     @property
     def objects(self) -> bool:

@@ -25,16 +25,16 @@ def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cl
         return
     side = next((base_side for base_side in existing if base_side.client is not None), existing[0])
     rules = f"{CLIENT_NAMES[lock_file.client]}'s rules"
-    applied = f"{rules}, as --client says" if given else rules if side.client is None else f"{rules}, as at {side.name}"
+    applied = f"{rules} (`--client`)" if given else rules if side.client is None else f"{rules}, as at {side.name}"
     other = lock_file.client.other
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
         severity=Severity.NOTE if given else Severity.WARNING,
-        message=f"the comment at the top names {_named(current)} and named {_named(side.client)} at {side.name}: the file"
-        f" is judged by {applied}",
+        message=f"the lock file header changed from {_named(side.client)} at {side.name} to {_named(current)}. The file "
+        f"is checked with {applied}",
         hint=Hint(
-            "it says whose rules judge signatures and what entries of registry.terraform.io/hashicorp stand for; where"
-            f" {CLIENT_NAMES[other]} installs from now on, check with “--client {other}” as well",
+            f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. The client "
+            "determines the signature rules and how registry.terraform.io/hashicorp entries are resolved",
             Action.CHECK_OTHER_CLIENT,
             client_name=CLIENT_NAMES[other],
             client=other,
@@ -43,4 +43,4 @@ def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cl
 
 
 def _named(client: Client | None) -> str:
-    return "nobody" if client is None else CLIENT_NAMES[client]
+    return "no client" if client is None else CLIENT_NAMES[client]

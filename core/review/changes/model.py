@@ -28,7 +28,7 @@ class EntryChange(Struct, frozen=True, kw_only=True):
     @property
     def _any(self) -> LockedProvider:
         entry = self.after or self.before
-        assert entry is not None  # noqa: S101 - see the class
+        assert entry is not None  # noqa: S101 - at least one side exists
         return entry
 
     @property

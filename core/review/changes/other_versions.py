@@ -25,11 +25,13 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
-ONE_IS_RIGHT: Final = "only one of the two can be right"
+ONE_IS_RIGHT: Final = "only one version can be correct"
 # Neither `lock` nor `init` removes hashes, so the wrong ones must be deleted first.
-_REMOVE: Final = Hint("remove “hashes” from the entry, and “lockwarden lock” makes them anew", Action.REGENERATE_HASHES)
-_ANEW: Final = _REMOVE + "; or go back to the version that they are of"
-_WHICH: Final = "the origin registry knows which is wrong; there, " + _REMOVE
+_REMOVE: Final = Hint(
+    "delete this provider's `hashes` list and run `lockwarden lock` to regenerate it", Action.REGENERATE_HASHES
+)
+_ANEW: Final = _REMOVE + ", or revert to the version that the hashes belong to"
+_WHICH: Final = "check both lock files against the origin registry. In the incorrect one, " + _REMOVE
 
 
 class LockedElsewhere(Struct, frozen=True, kw_only=True):
@@ -61,7 +63,7 @@ class LockedElsewhere(Struct, frozen=True, kw_only=True):
     @classmethod
     def seen(cls, version: Version, hashes: frozenset[Hash], *, origin: str, on: date) -> LockedElsewhere:
         """Build from the hashes that the origin registry confirmed in an earlier run."""
-        return cls(version=version, hashes=hashes, how=f"as {origin} had it on {on:%Y-%m-%d}")
+        return cls(version=version, hashes=hashes, how=f"as seen on {origin} on {on:%Y-%m-%d}")
 
 
 def locked_in_run(lock_files: Iterable[LockFile]) -> Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]:
@@ -157,10 +159,10 @@ def another_versions(entry: LockedProvider, foreign: Mapping[Hash, LockedElsewhe
     ambiguous = next((record for record in foreign.values() if record.undecided), None)
     detail = f"belong{'' if several else 's'} to {' and to '.join(versions)}"
     if ambiguous is not None:
-        detail = f"{'are also those' if several else 'is also that'} of {' and of '.join(versions)}: {ONE_IS_RIGHT}"
+        detail = f"{'are' if several else 'is'} also recorded for {' and for '.join(versions)} ({ONE_IS_RIGHT})"
     return Problem(
         code=ProblemCode.HASHES_OF_ANOTHER_VERSION,
         severity=Severity.ERROR,
-        message=f"the entry for {entry.address} says {entry.version}, and {count} of it {detail}",
+        message=f"{entry.address} is locked at {entry.version}, but {count} {detail}",
         hint=_ANEW if ambiguous is None else ambiguous.remedy,
     )

@@ -14,7 +14,7 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.core.values.severity import Severity
 
-_LOCK: Final = Hint("“lockwarden lock” adds the hashes of the platforms that you name", Action.LOCK_PLATFORMS)
+_LOCK: Final = Hint("run `lockwarden lock` with `--platform` for each platform you use", Action.LOCK_PLATFORMS)
 
 
 def protection_changes(
@@ -25,13 +25,13 @@ def protection_changes(
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
             severity=Severity.ERROR,
-            message=f"no usable hash of {after.address} is left, so every client accepts any package for it",
-            hint="put the hashes back" if change.same_packages else _LOCK,
+            message=f"{after.address} has no usable hash left, so `init` will accept any package",
+            hint="restore the hashes" if change.same_packages else _LOCK,
         )
         return
     for scheme, consequence in (
-        (H1, "an unpacked mirror is no longer checked, and a run finds no hash that a folder could match"),
-        (ZH, "an OCI mirror cannot serve it, and no signed list names what is left"),
+        (H1, ("packages from unpacked mirrors are no longer checked, and commands after `init` have no hash to match")),
+        (ZH, "OCI mirrors cannot be used, and the remaining hashes are not in the signed checksums"),
     ):
         if _of_scheme(before, scheme) and not _of_scheme(after, scheme):
             only_malformed = any(hash_.scheme == scheme for hash_ in after.hash_set)
@@ -41,22 +41,20 @@ def protection_changes(
                 kind=ChangeKind.PROTECTION_REMOVED,
                 severity=Severity.WARNING if relocked else Severity.ERROR,
                 message=f"the last {scheme} hash of {after.address} "
-                + ("that could match is gone" if only_malformed else f"is gone: {consequence}"),
+                + ("that could match a package was removed" if only_malformed else f"was removed: {consequence}"),
                 hint=_LOCK,
             )
     lost, lost_h1 = (_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
     if lost:
-        yield _fewer(f"no hash known to be of {_listed(lost)} is left, where there was one")
+        yield _fewer(f"the last known hash for {_listed(lost)} was removed")
     if lost_h1 - lost and _of_scheme(after, H1):
-        yield _fewer(f"no h1 known to be of {_listed(lost_h1 - lost)} is left, where there was one")
+        yield _fewer(f"the last known h1 hash for {_listed(lost_h1 - lost)} was removed")
     old_h1, new_h1 = len(_of_scheme(before, H1)), len(_of_scheme(after, H1))
     old_zh, new_zh = len(_of_scheme(before, ZH)), len(_of_scheme(after, ZH))
     # The zh hashes cover all packages. If they dropped by as much, the release simply has fewer platforms.
     release_shrank = new_zh > 0 and old_h1 - new_h1 <= old_zh - new_zh
     if not change.same_packages and 0 < new_h1 < old_h1 and not release_shrank:
-        yield _fewer(
-            f"{old_h1} h1 hashes were locked and {new_h1} {'are' if new_h1 > 1 else 'is'}: fewer platforms have one"
-        )
+        yield _fewer(f"the number of h1 hashes dropped from {old_h1} to {new_h1}, so fewer platforms have one")
 
 
 def _listed(platforms: Iterable[Platform]) -> str:
@@ -69,7 +67,7 @@ def _fewer(message: str) -> Change:
         severity=Severity.WARNING,
         message=message,
         hint=Hint(
-            "if those platforms are still in use, add them: lockwarden lock --platform OS_ARCH",
+            "run `lockwarden lock` with `--platform` for each platform you still use",
             Action.LOCK_REMOVED_PLATFORMS,
         ),
     )

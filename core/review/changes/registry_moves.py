@@ -45,17 +45,17 @@ def moved_problems(entry: LockedProvider) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.ENTRY_READ_AS_OPENTOFUS,
             severity=Severity.ERROR,
-            message=f"OpenTofu takes the entry for {entry.moved_from} as one for {entry.address} as well, with version"
-            f" {entry.version} and without its hashes: init takes any package of that version",
-            hint=Hint("add its hashes, as “lockwarden lock” does", Action.LOCK_MOVED_PROVIDER)
-            + ("" if entry.beside_old else "; init then removes the entry that nothing requires"),
+            message=f"OpenTofu copies the entry for {entry.moved_from} to {entry.address} without its hashes, so "
+            f"`tofu init` will accept any package for version {entry.version}",
+            hint=Hint("run `lockwarden lock` to add the hashes", Action.LOCK_MOVED_PROVIDER)
+            + ("" if entry.beside_old else ". `tofu init` then removes the unused entry"),
         )
     if entry.read_as is not None:
         yield Problem(
             code=ProblemCode.ENTRY_READ_AS_OPENTOFUS,
             severity=Severity.WARNING,
-            message=f"OpenTofu takes the entry for {entry.address} as one for {entry.read_as} as well, so that the set"
-            " of providers changes: “tofu init -lockfile=readonly” fails",
-            hint="without -lockfile=readonly init works; it keeps the entries that the configuration and the state"
-            " require, and removes the others",
+            message=f"`tofu init -lockfile=readonly` will fail because OpenTofu copies the entry for {entry.address} "
+            f"to {entry.read_as}",
+            hint="run `tofu init` without `-lockfile=readonly`. It removes the entries that neither the "
+            "configuration nor the state requires",
         )

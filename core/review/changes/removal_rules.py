@@ -21,7 +21,7 @@ ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIRE
 """Codes for a removed entry that may still be required."""
 OBJECTING_CODES: Final = ABSENCE_CODES | {ProblemCode.LOCK_FILE_DISPLACED, ProblemCode.LOCK_FILE_NOT_LOOKED_AT}
 """Codes that can affect the exit code."""
-_NO_CONFIGURATION: Final = "there is no configuration beside the lock file, and was none"
+_NO_CONFIGURATION: Final = "the lock file's directory has no configuration, now or at the base"
 _NAMED: Final = 12
 
 
@@ -67,17 +67,16 @@ def unknown_absence_problem(required: Sequence[Required], *, base: str, had_conf
     if any(scan.requirements for scan in required):
         detail = "the configuration still requires providers"
     elif reasons:
-        detail = f"whether providers are still required cannot be known: {reasons[0]}"
+        detail = f"providers may still be required: {reasons[0]}"
     elif not had_configuration and not any(scan.found for scan in required):
-        detail = f"whether providers are still required cannot be known: {_NO_CONFIGURATION}"
+        detail = f"providers may still be required: {_NO_CONFIGURATION}"
     else:
         return None
     return Problem(
         code=ProblemCode.REQUIREMENT_OPEN,
         severity=Severity.WARNING,
-        message=f"nothing is locked here any more, what was at {base} cannot be read, and {detail}",
-        hint="put a sound lock file in its place: “tofu init” or “terraform init” makes one; without it a client takes"
-        " whatever it is given",
+        message=f"no providers are locked any more. The lock file at {base} is unreadable, and {detail}",
+        hint="run `terraform init` or `tofu init` and commit the lock file. Without one, `init` accepts any package",
     )
 
 
@@ -87,7 +86,7 @@ def _open(
     """Return why the provider may still be required, or None if it certainly is not."""
     reasons = list(required.open)
     if by_other_client.requires(address):
-        reasons.insert(0, "a file that only OpenTofu reads, or only Terraform, still requires it")
+        reasons.insert(0, "it is required by a file that only one of Terraform and OpenTofu reads")
     if not (required.found or had_configuration):
         reasons.append(_NO_CONFIGURATION)
     return tuple(reasons) or None
@@ -96,16 +95,16 @@ def _open(
 def _of_what_is_required(addresses: Sequence[ProviderAddress], base: str, called_by: str) -> Problem:
     single = len(addresses) == 1
     module_note = (
-        f"; at {base} the folder is a module that {called_by} calls: unless somebody runs “init” in it, too, no client"
-        " reads a lock file here"
+        f". At {base}, {called_by} calls this directory as a module, so the lock file matters only if `init` "
+        "also runs here"
     )
     return Problem(
         code=ProblemCode.ENTRY_REMOVED,
         severity=Severity.ERROR,
-        message=f"{_named(addresses, base)}, and the configuration still requires {'it' if single else 'them'}: a client"
-        f" takes whatever it is given for {'it' if single else 'them'}",
-        hint=f"put the {'entry' if single else 'entries'} back as {'it was' if single else 'they were'}, or remove what"
-        f" requires the {'provider' if single else 'providers'} as well{module_note if called_by else ''}",
+        message=f"{_named(addresses, base)}. The configuration still requires {'it' if single else 'them'}, so `init` "
+        "will accept any package",
+        hint=f"restore the {'entry' if single else 'entries'}, or remove the {'provider' if single else 'providers'} "
+        f"from the configuration{module_note if called_by else ''}",
     )
 
 
@@ -115,19 +114,18 @@ def _of_what_is_open(addresses: Sequence[ProviderAddress], base: str, reasons: S
     return Problem(
         code=ProblemCode.REQUIREMENT_OPEN,
         severity=Severity.WARNING,
-        message=f"{_named(addresses, base)}, and whether {'it is' if single else 'they are'} still required cannot be"
-        f" known: {reasons[0]}{more}",
-        hint="“tofu providers” or “terraform providers” tells what all modules require; put "
-        + ("the entry back if this provider is among it" if single else "back the entries of those that are among it"),
+        message=f"{_named(addresses, base)}. {'It' if single else 'They'} may still be required: {reasons[0]}{more}",
+        hint="run `terraform providers` or `tofu providers`, and restore "
+        + ("the entry if this provider is listed" if single else "the entries of the listed providers"),
     )
 
 
 def _named(addresses: Sequence[ProviderAddress], base: str) -> str:
     if len(addresses) == 1:
-        return f"{addresses[0]} is locked at {base} and not here"
+        return f"{addresses[0]} was removed from the lock file since {base}"
     names = ", ".join(map(str, addresses[:_NAMED]))
     more = f" and {len(addresses) - _NAMED} more" if len(addresses) > _NAMED else ""
-    return f"{len(addresses)} providers are locked at {base} and not here: {names}{more}"
+    return f"{len(addresses)} providers were removed from the lock file since {base}: {names}{more}"
 
 
 def _moved(address: ProviderAddress, lock_file: LockFile) -> bool:

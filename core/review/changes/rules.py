@@ -51,26 +51,26 @@ def _constraints(before: LockedProvider, after: LockedProvider) -> Iterator[Chan
         yield Change(
             kind=ChangeKind.CONSTRAINTS_CHANGED,
             severity=Severity.NOTE,
-            message=f"the constraints were {old} and are {new}",
+            message=f"constraints changed from {old} to {new}",
         )
 
 
 def _new_provider(address: ProviderAddress, context: ChangeContext) -> Iterator[Change]:
     side = context.side
     existing = [entry.address for entry in side.lock_file.providers] if side.lock_file is not None else []
-    detail = "is not in the lock file" if side.lock_file is not None else "is new, as is the lock file: there is none"
+    detail = "is new: it is not in the lock file" if side.lock_file is not None else "is new: there is no lock file"
     yield Change(
         kind=ChangeKind.NEW_PROVIDER,
         severity=Severity.NOTE,
         message=f"{address} {detail} at {side.name}",
-        hint="check that the configuration needs it, and that its address is the one that was meant",
+        hint="check that the configuration needs this provider and that its address is correct",
     )
     for lookalike in near_names(address, existing):
         yield Change(
             kind=ChangeKind.NEAR_NAME,
             severity=Severity.WARNING,
             message=f"the {lookalike.part} {_spelt(lookalike, address)} of the new provider {address} looks like {lookalike.known}",
-            hint="read it letter by letter; whoever made the change may have meant the other one, or hope that you do",
+            hint="check the spelling. This could be a typo or typosquatting",
         )
 
 
@@ -82,7 +82,7 @@ def _moved(before: LockedProvider, after: LockedProvider, context: ChangeContext
         severity=Severity.NOTE,
         message=f"{before.address} at {side.name} moved to {after.address}"
         + (f", at version {after.version}" if same_version else ""),
-        hint="each registry has packages and keys of its own: nothing of the old entry speaks for the new hashes",
+        hint="review the new hashes. Each registry has its own packages and signing keys",
     )
     yield from protection_changes(before, after, EntryChange(before=before, after=after), context)
     if not same_version:
@@ -113,33 +113,38 @@ def _swapped(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
         # Replacing another version's hashes repairs the entry, and is no riskier than an upgrade.
         is_repair = len(others) == len(removed) and is_alarm(context.others)
         detail = (
-            "; nothing confirms those that went" if _all_confirmed(added, context.evidence) and not is_repair else ""
+            ". The removed hashes are not confirmed"
+            if _all_confirmed(added, context.evidence) and not is_repair
+            else ""
         )
         if is_repair:
-            detail = f"; those that went belong to {' and to '.join(dict.fromkeys(map(_told, others.values())))}"
+            detail = f". The removed hashes belong to {' and to '.join(dict.fromkeys(map(_told, others.values())))}"
         # Regenerating on different platforms alternates between hashes that were already accepted.
         is_restored = context.before.issuperset(added)
         if is_restored:
-            detail += f"; what came was locked for {_version_of(change)} before, in the history of {context.side.name}"
+            detail += (
+                f". The added hashes were locked for {_version_of(change)} earlier in the history of "
+                f"{context.side.name}"
+            )
         yield Change(
             kind=ChangeKind.HASHES_SWAPPED,
             severity=Severity.WARNING if is_restored or is_repair else Severity.ERROR,
-            message=f"version {_version_of(change)} stays and {scheme} hashes are swapped: {len(removed)} went, such as"
-            f" {removed[0]}, and {len(added)} came, such as {added[0]}{detail}",
+            message=f"{scheme} hashes changed but the version is still {_version_of(change)}: {len(removed)} removed "
+            f"(such as {removed[0]}), {len(added)} added (such as {added[0]}){detail}",
             hint=_about_a_swap(scheme, mended=is_repair, again=is_restored),
         )
 
 
 def _about_a_swap(scheme: str, *, mended: bool, again: bool) -> str:
     if mended:
-        return "taking them out mends the entry; whether what came in is right, its verdicts say"
+        return "removing the old hashes fixes the entry. Check the verdicts of the new ones"
     if again and scheme == H1:
         return Hint(
-            "a lock file that is made on another platform swaps them; where both platforms are in use, add them:"
-            " lockwarden lock --platform OS_ARCH",
+            "regenerating a lock file on another platform can cause this. Run `lockwarden lock` with "
+            "`--platform` for each platform you use",
             Action.LOCK_SWAPPED_PLATFORMS,
         )
-    return "a version that stays the same keeps its hashes; find out who changed them and why before you merge"
+    return "find out who changed the hashes and why before merging. A release's hashes should never change"
 
 
 def _told(way: LockedElsewhere) -> str:
@@ -159,15 +164,15 @@ def _version(before: LockedProvider, after: LockedProvider, side: BaseSide) -> C
         return Change(
             kind=ChangeKind.VERSION_DOWN,
             severity=Severity.WARNING,
-            message=f"the version goes down from {before.version} at {side.name} to {after.version}",
-            hint="an older version may have faults that a later one mended; ask why",
+            message=f"downgraded from {before.version} at {side.name} to {after.version}",
+            hint="confirm that the downgrade is intended. The older version may lack fixes",
         )
     # Versions that differ only in build metadata are unordered.
-    verb = "goes up" if before.version < after.version else "changes"
+    verb = "upgraded" if before.version < after.version else "changed"
     return Change(
         kind=ChangeKind.UPGRADE,
         severity=Severity.NOTE,
-        message=f"the version {verb} from {before.version} at {side.name} to {after.version}",
+        message=f"{verb} from {before.version} at {side.name} to {after.version}",
     )
 
 
@@ -183,9 +188,8 @@ def _signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
             severity=Severity.ERROR,
-            message=f"{before.version} is signed by {_ids(signers.was)}, and no signature that counts covers what comes"
-            " in",
-            hint="ask the provider's maintainers; a registry can drop a signature without a word",
+            message=f"the new version has no accepted signature, but {before.version} is signed by {_ids(signers.was)}",
+            hint="ask the publisher whether this is intended. A registry can silently drop a signature",
         )
         return
     # With pinned keys, the policy already reports any unexpected signer.
@@ -193,9 +197,9 @@ def _signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]
     yield Change(
         kind=ChangeKind.NEW_SIGNER,
         severity=Severity.NOTE if is_pinned else Severity.WARNING,
-        message=f"{before.version} is signed by {_ids(signers.was)}, and the version that comes in by"
-        f" {_ids(signers.now)}",
-        hint="" if is_pinned else "compare the fingerprints with what the provider's maintainers say",
+        message=f"the new version is signed by {_ids(signers.now)}, but {before.version} is signed by "
+        f"{_ids(signers.was)}",
+        hint="" if is_pinned else "compare the new fingerprint with the one that the publisher documents",
     )
 
 
@@ -209,14 +213,14 @@ def _more_or_fewer(change: EntryChange, context: ChangeContext) -> Iterator[Chan
         count = f"{len(change.added)} {'hashes' if len(change.added) > 1 else 'hash'}"
         platforms = _platforms(change.added, context.evidence)
         if platforms and _all_confirmed(change.added, context.evidence):
-            message = f"{count} came in, of {', '.join(platforms)}"
+            message = f"{count} added for {', '.join(platforms)}"
             yield Change(kind=ChangeKind.PLATFORMS_ADDED, severity=Severity.NOTE, message=message)
         else:
-            message = f"{count} came in at version {_version_of(change)}"
+            message = f"{count} added to version {_version_of(change)}"
             yield Change(kind=ChangeKind.HASHES_ADDED, severity=Severity.NOTE, message=message)
     if change.removed:
         count = f"{len(change.removed)} {'hashes' if len(change.removed) > 1 else 'hash'}"
-        yield Change(kind=ChangeKind.HASHES_REMOVED, severity=Severity.NOTE, message=f"{count} went")
+        yield Change(kind=ChangeKind.HASHES_REMOVED, severity=Severity.NOTE, message=f"{count} removed")
 
 
 def _platforms(hashes: Iterable[Hash], evidence: Evidence | None) -> tuple[str, ...]:

@@ -29,7 +29,7 @@ _LOOK_ALIKES: Final = str.maketrans(
         "-": None,
         "_": None,
         ".": None,
-        "а": "a",  # noqa: RUF001 - Cyrillic and Greek letters are the point
+        "а": "a",  # noqa: RUF001 - intentional Cyrillic and Greek letters
         "в": "b",
         "е": "e",  # noqa: RUF001
         "һ": "h",  # noqa: RUF001

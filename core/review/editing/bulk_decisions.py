@@ -53,7 +53,7 @@ def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey
             decided = tuple((key, decision) for key in eligible)
             return BulkDecision(made=decided, summary=_summary(decision, len(eligible), skipped) + skipped_note)
         if not eligible:
-            skipped_note += f"; {decision} left out: {', '.join(skipped)}"
+            skipped_note += f"; “{decision}” skipped: {', '.join(skipped)}"
     eligible, skipped = _taken(first_choice, provider, rows, several=True)
     return BulkDecision(
         made=tuple((key, first_choice) for key in eligible), summary=_summary(first_choice, len(eligible), skipped)
@@ -71,7 +71,7 @@ def _taken(
         if exclusion:
             skipped[exclusion] += 1
         elif chosen not in choices(row.verdict, usable=row.hash.usable):
-            skipped[f"{chosen} is no choice for it"] += 1
+            skipped[f"“{chosen}” does not apply"] += 1
         else:
             eligible.append(key)
     return eligible, skipped
@@ -79,7 +79,7 @@ def _taken(
 
 def _summary(chosen: Decision, made: int, passed_over: Counter[str]) -> str:
     parts = [f"{chosen}: {counted(made, 'hash', 'hashes')}"]
-    parts += [f"{count} passed over: {reason}" for reason, count in passed_over.items()]
+    parts += [f"{count} skipped: {reason}" for reason, count in passed_over.items()]
     return "; ".join(parts)
 
 
@@ -103,14 +103,14 @@ def accept_suggested(
     reviewed = tuple(choice for choice in suggested if choice in displayed_suggestions)
     accepted = tuple(choice for choice in reviewed if choice[0] in listed)
     late, hidden = len(suggested) - len(reviewed), len(reviewed) - len(accepted)
-    notes = _left_over(selected) + (f"; {late} came in just now" if late else "")
-    notes += f"; {counted(hidden, 'hash', 'hashes')} not, which the list hides" if hidden else ""
+    notes = _left_over(selected) + (f"; skipped {late} that just appeared" if late else "")
+    notes += f"; skipped {counted(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
     if not accepted:
-        qualifier = "more " if late else "listed " if hidden else ""
-        return BulkDecision(made=(), summary=f"nothing {qualifier}is suggested{notes}")
+        qualifier = "more " if late else "visible " if hidden else ""
+        return BulkDecision(made=(), summary=f"no {qualifier}suggestions to accept{notes}")
     provider_count = len({key.address for key, _ in accepted})
-    scope = f" of {counted(provider_count, 'provider')}" if len(selected) > 1 else ""
-    return BulkDecision(made=accepted, summary=f"{counted(len(accepted), 'hash', 'hashes')}{scope} accepted{notes}")
+    scope = f" for {counted(provider_count, 'provider')}" if len(selected) > 1 else ""
+    return BulkDecision(made=accepted, summary=f"accepted {counted(len(accepted), 'hash', 'hashes')}{scope}{notes}")
 
 
 def _left_over(providers: Sequence[ProviderReview]) -> str:
@@ -120,9 +120,9 @@ def _left_over(providers: Sequence[ProviderReview]) -> str:
     key_changes = sum(provider.alarmed for provider in providers)
     parts = []
     if key_changes:
-        parts.append(f"{counted(key_changes, 'provider')} not, since the signing key has changed")
+        parts.append(f"skipped {counted(key_changes, 'provider')} whose signing key changed")
     if findings:
-        parts.append(f"{counted(findings, 'finding')} not, which are decided one by one")
+        parts.append(f"{counted(findings, 'finding')} to review individually")
     if waiting:
         parts.append(f"{counted(waiting, 'provider')} not audited yet")
     return "".join(f"; {part}" for part in parts)

@@ -100,10 +100,10 @@ def stripped(warnings: tuple[WriteWarning, ...]) -> tuple[ProviderAddress, ...]:
 def _of(review: Review, provider: ProviderReview, after: LockedProvider) -> Iterator[tuple[Consequence, str]]:
     unprotected = provider.entry.protects and not after.protects
     if unprotected:
-        yield Consequence.NO_PROTECTION, "no usable hash is left, so every client accepts any package for it"
+        yield Consequence.NO_PROTECTION, "no usable hash would remain, so `init` would accept any package"
     audit = provider.audit
     if audit is None:
-        yield Consequence.NOT_AUDITED, "its audit has not ended, so what this causes is not known"
+        yield Consequence.NOT_AUDITED, "the audit has not finished, so the effect of this change is unknown"
         return
     change = review.change(provider)
     for message in signed_additions(provider, change.add if change is not None else ()):
@@ -113,7 +113,7 @@ def _of(review: Review, provider: ProviderReview, after: LockedProvider) -> Iter
     if after.protects and package_hashes and _vouched(old) and not _vouched(new):
         yield (
             Consequence.ONLY_UNVOUCHED,
-            f"nobody vouches for what is left ({counted(package_hashes, 'hash', 'hashes')})",
+            f"only {counted(package_hashes, 'unverified hash', 'unverified hashes')} would remain",
         )
     yield from _failing(matrix_by(review, audit, provider.entry), matrix_by(review, audit, after))
     for problem in _worse(old, new):
@@ -159,9 +159,9 @@ def _failing(before: CoverageMatrix, after: CoverageMatrix) -> Iterator[tuple[Co
             elif cell.standing is Installability.OPEN and cell.expected not in _LIKELY:
                 likely.setdefault(cell.platform, []).append(cell.source)
     if certain:
-        yield Consequence.INIT_FAILS, f"init would fail on {_places(certain)}, where it works now"
+        yield Consequence.INIT_FAILS, f"`init` would start to fail on {_places(certain)}"
     if likely:
-        message = f"init may fail on {_places(likely)}: nothing that is named there would be locked any more"
+        message = f"`init` may fail on {_places(likely)}: none of the hashes listed there would remain locked"
         yield Consequence.INIT_FAILS, message
 
 
@@ -188,7 +188,7 @@ def signed_additions(provider: ProviderReview, added: Collection[Hash]) -> Itera
             signed[signer].append(row)
     for signer, rows in signed.items():
         extra = sum(row.beyond_the_client for row in rows)
-        suffix = f", {extra} of which no client would record by itself" if extra else ""
+        suffix = f" (`init` would not add {extra} of them)" if extra else ""
         yield f"{counted(len(rows), 'hash', 'hashes')} signed by {signer}{suffix}"
 
 
@@ -196,7 +196,7 @@ def _signers(row: HashRow) -> Iterator[str]:
     for observation in row.observations:
         if isinstance(observation, OtherSignature) and observation.vouches:
             signature = observation.signature
-            yield f"{signature.signer.name} ({signature.scheme}), whom {signature.rule} names"
+            yield f"{signature.signer.name} ({signature.scheme}), trusted by {signature.rule}"
 
 
 def entry_as_decided(review: Review, provider: ProviderReview) -> LockedProvider:

@@ -26,9 +26,9 @@ MOST_CANDIDATES: Final = 8
 class PackageRelation(LabelledEnum):
     """How two packages compare."""
 
-    SAME_BYTES = "the same bytes", "the same bytes"
-    SAME_CONTENT = "another archive with the same files", "another archive with the same files"
-    OTHER_CONTENT = "other files", "other files"
+    SAME_BYTES = "the same bytes", "identical"
+    SAME_CONTENT = "another archive with the same files", "same files in a different archive"
+    OTHER_CONTENT = "other files", "different files"
 
     @classmethod
     def of(cls, before: Hash, after: Hash, before_h1: Hash | None, after_h1: Hash | None) -> PackageRelation:
@@ -42,8 +42,8 @@ class SameKey(LabelledEnum):
     """Whether the same keys signed both."""
 
     SAME = "the same key", "the same key"
-    OTHER = "another key", "another key"
-    UNKNOWN = "not known by whom", "not known by whom"
+    OTHER = "another key", "a different key"
+    UNKNOWN = "not known by whom", "an unknown key"
 
 
 class OriginState(Struct, frozen=True, kw_only=True):

@@ -95,7 +95,7 @@ def why_no_key(answer: SourceAnswer) -> str:
     reasons = dict.fromkeys(
         signature.conclusion.reason for signature in answer.signatures if signature.conclusion.reason
     )
-    return "; ".join(reasons) or "the registry offers none"
+    return "; ".join(reasons) or "the registry provides no signing key"
 
 
 class UnknownIssuer(Struct, frozen=True, kw_only=True):

@@ -46,7 +46,7 @@ def steps_of(answer: SourceAnswer, chain: OciChain) -> Iterator[tuple[str, str]]
     """Yield a label and value for each resolved step, followed by the credentials source."""
     yield "tag", f"{chain.repository}:{chain.tag}"
     if chain.index_digest and chain.index_digest != chain.manifest_digest:
-        yield ("index" if chain.manifest_digest else "leads to"), chain.index_digest
+        yield ("index" if chain.manifest_digest else "resolves to"), chain.index_digest
     if chain.manifest_digest:
         yield "manifest", chain.manifest_digest
     for layer in layers_of(answer, chain):

@@ -78,12 +78,12 @@ def _doubt(entry: LockedProvider, evidence: Evidence, signers: frozenset[str]) -
     }
     if not release_signers:
         origin = evidence.origin
-        return why_no_key(origin) if origin is not None else "its origin registry is not among the sources"
+        return why_no_key(origin) if origin is not None else "the origin registry was not queried"
     names = " and ".join(fingerprint_groups(fingerprint) for fingerprint in sorted(release_signers))
     disowned = sum(is_disowned(hash_, evidence) for hash_ in entry.hash_set)
     if disowned:
-        return f"signed by {names}, but {disowned} of the locked hashes are not in what is signed"
-    return "" if signers else f"signed by {names}, but no locked hash is known to be covered by it"
+        return f"signed by {names}, but the signed checksums lack {disowned} of the locked hashes"
+    return "" if signers else f"signed by {names}, but no locked hash is known to be covered by the signature"
 
 
 def _platforms(entry: LockedProvider, evidence: Evidence) -> Mapping[str, frozenset[Platform]]:

@@ -25,10 +25,10 @@ from lockwarden.core.values.signing_keys import KeySeen
 
 _EVERY: Final = "*/*/*"
 _HEADER: Final = """\
-# What the providers locked here must have; Lockwarden holds every lock file below this folder against it.
+# Lockwarden policy. It applies to every lock file in this directory and its subdirectories.
 #
-# Proposed on {day} from what the sources said on that day. Hold the fingerprints against what the makers of the
-# providers publish elsewhere, before you rely on it: whoever could change a registry could change its keys, too.
+# Generated on {day} from the keys that the sources served. Before relying on it, compare the fingerprints with
+# those that the publishers list elsewhere. An attacker who controls a registry can also replace its keys.
 """
 _MOST_CLAIMS: Final = 3
 
@@ -67,7 +67,7 @@ def _key_blocks(
         settings: list[NamedValue] = []
         key = keys.get(fingerprint)
         if key is not None:
-            comments += [f"Claims to be {name}" for name in key.user_ids[:_MOST_CLAIMS]]
+            comments += [f"User ID (unverified): {name}" for name in key.user_ids[:_MOST_CLAIMS]]
             comments.append(f"{key.algorithm}, {key.state.label} on that day")
             owner = next((name.strip() for name in key.user_ids if name.strip()), "")
             settings += [("owner", reveal(owner)[:LONGEST_OWNER])] if owner else []
@@ -135,12 +135,12 @@ def _platforms(entry: SeenEntry, schemes: Iterable[str]) -> frozenset[Platform]:
 def _doubts(entries: Iterable[SeenEntry]) -> Iterator[str]:
     """List the providers that could not be fully pinned, so that the gap is visible."""
     unpinned = dict.fromkeys(
-        f"No key is named for {entry.entry.address} {entry.entry.version}: {entry.doubt}"
+        f"No key is pinned for {entry.entry.address} {entry.entry.version}: {entry.doubt}"
         for entry in entries
         if entry.doubt
     )
     partly_signed = dict.fromkeys(
-        f"Not all that is locked for {entry.entry.address} {entry.entry.version} is covered by its signature"
+        f"Some locked hashes of {entry.entry.address} {entry.entry.version} are not covered by its signature"
         for entry in entries
         if not entry.doubt and not entry.covered
     )

@@ -18,20 +18,20 @@ from lockwarden.core.values.printable import reveal
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
 
 _KEY = (
-    "Signed by a key that names itself so. Nothing proves that yet: get the key from its owner, by another way than",
-    "the registry, save it under the name below, and take the “#” away.",
+    "A signature claims to be from this key, which is not verified. To trust it, get the key from its owner",
+    "(not from the registry), save it at the path below and uncomment the block.",
 )
 _IDENTITY = (
-    "Signed by an identity that says this of itself. Nothing proves that yet: compare it with what its owner",
-    "publishes, save the trusted root that you rely on under the name below, and take the “#” away.",
+    "A signature claims this identity, which is not verified. To trust it, compare it with what its owner",
+    "publishes, save your trusted root at the path below and uncomment the block.",
 )
 _STATES = frozenset({EvidenceState.NO_KNOWN_KEY, EvidenceState.GOOD, EvidenceState.IDENTITY_MISMATCH})
 
 
 _INTRODUCTION = (
-    "{path} is signed by an SSH key{name}. No policy names it, so that it counts for nothing.",
-    "Where you know whose it is, by another way than this repository, take the marks away: then approvals that it",
-    "has signed count, also those that come with a change.",
+    "{path} is signed by an SSH key{name}. No policy lists the key, so the signature is ignored.",
+    "Confirm the key's owner outside this repository, then uncomment the block. Approvals signed by the key",
+    "will then apply, including those added by the change under review.",
 )
 
 
@@ -51,7 +51,7 @@ def proposed_signers(audits: Iterable[Audit]) -> Iterator[tuple[str, ...]]:
     for signer, addresses in sorted(by_signer.items()):
         yield _proposal(signer, tuple(sorted({str(address) for address in addresses})))
     for address in unidentified:
-        yield (f"{address} is signed by a cosign key, too, which its signature does not name.",)
+        yield (f"{address} also has a cosign signature that does not identify its key.",)
 
 
 def _proposal(signer: Signer, providers: tuple[str, ...]) -> tuple[str, ...]:

@@ -14,7 +14,7 @@ class Signing(LabelledEnum):
     SIGNED = "signed", "signed"
     UNSIGNED = "unsigned", "unsigned"
     """The origin's checksums were read and have no accepted signature."""
-    UNKNOWN = "not known", "not known"
+    UNKNOWN = "not known", "unknown"
     """The origin was not queried, was unavailable or served no checksums."""
 
 

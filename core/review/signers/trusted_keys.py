@@ -53,7 +53,7 @@ def trust_in_words(trust: Trust) -> str:
     """Return display text, or an empty string if no key is pinned."""
     if trust is None:
         return ""
-    return f"trusted by {trust}" if trust else "not a key that the policy names for this provider"
+    return f"trusted by {trust}" if trust else "not pinned by the policy for this provider"
 
 
 def trust_warning(policy: Policy, use: KeyUse) -> str:
@@ -62,7 +62,10 @@ def trust_warning(policy: Policy, use: KeyUse) -> str:
     rules = dict.fromkeys(str(key.rule) for address in conflicting for key in policy.keys_for(address))
     if not rules:
         return ""
-    return f"This is not the key that {', '.join(rules)} names. Ask the maintainers first, by another way."
+    return (
+        f"A different key is pinned in {', '.join(rules)}. First confirm this key with the publisher, outside "
+        "the registry."
+    )
 
 
 def _signed_for(use: KeyUse) -> tuple[ProviderAddress, ...]:

@@ -39,7 +39,8 @@ def _wrong_reports(evidence: Evidence) -> Iterator[Problem]:
                     code=ProblemCode.REGISTRY_H1_DIFFERS,
                     severity=Severity.ERROR,
                     message=f"{evidence.origin_name} reports {hash_} for {platform}, but the package hashes to {actual}",
-                    hint="OpenTofu does not compare the two and would record the wrong one; report it to the registry",
+                    hint="report this to the registry. OpenTofu does not verify reported h1 hashes and would "
+                    "lock the wrong one",
                     source=observation.source,
                 )
 
@@ -49,13 +50,13 @@ def _other_bytes(evidence: Evidence) -> Iterator[Problem]:
         for observation in observations:
             if isinstance(observation, ComputedLocally) and evidence.contradiction(hash_, observation):
                 rule = evidence.trusted_mirrors.get(observation.source, "")
-                trust = f", which {rule} trusts in its place" if rule else ""
+                trust = f". The policy trusts this mirror ({rule})" if rule else ""
                 yield Problem(
                     code=ProblemCode.OTHER_BYTES,
                     severity=Severity.WARNING if rule else Severity.ERROR,
-                    message=f"{observation.source} gives out another {observation.platform} package of "
-                    f"{evidence.release} than {evidence.origin_name}{trust}",
-                    hint="ask who runs it; approve its hash only when you know why the package differs",
+                    message=f"package mismatch: {evidence.release} ({observation.platform}) on {observation.source} "
+                    f"differs from the one on {evidence.origin_name}{trust}",
+                    hint="ask the source's operator why the package differs before you approve its hash",
                     source=observation.source,
                 )
 
@@ -80,11 +81,11 @@ def _other_lists(evidence: Evidence) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.MIRROR_LISTS_OTHER,
             severity=Severity.WARNING,
-            message=f"{source}, which {evidence.trusted_mirrors[source]} trusts in place of {evidence.origin_name}, "
-            f"lists {', '.join(hashes[:_SHOWN])}{more} for {platform}, which {evidence.origin_name} does not have; "
-            "its own package was not held against that",
+            message=f"trusted mirror {source} ({evidence.trusted_mirrors[source]}) lists hashes for {platform} that "
+            f"{evidence.origin_name} does not have. They were not verified against the mirror's package: "
+            f"{', '.join(hashes[:_SHOWN])}{more}",
             hint=Hint(
-                f"look at the package with --platform {platform}, and ask who runs the mirror why it differs",
+                f"check the package with `--platform {platform}`, and ask the mirror's operator why it differs",
                 Action.INSPECT_MIRROR_PACKAGE,
                 platform=platform,
             ),
@@ -99,7 +100,7 @@ def _unknown_release(evidence: Evidence) -> Iterator[Problem]:
             code=ProblemCode.NOT_AT_ORIGIN,
             severity=Severity.WARNING,
             message=f"{evidence.origin_name} does not have {evidence.release}: {origin.detail}",
-            hint=origin.hint or "check the address",
+            hint=origin.hint or "check the provider address",
             source=origin.source.id,
         )
 
@@ -117,7 +118,7 @@ def _missing_platforms(evidence: Evidence) -> Iterator[Problem]:
             yield Problem(
                 code=ProblemCode.PLATFORM_MISSING,
                 severity=Severity.WARNING,
-                message=f"{evidence.origin_name} has no {platform} package of {evidence.release}",
-                hint=f"{prefix}the lock file cannot serve that platform; leave it out, or choose another version",
+                message=f"{evidence.origin_name} has no {platform} package for {evidence.release}",
+                hint=f"{prefix}omit this platform or use a version that supports it",
                 source=origin.source.id,
             )

@@ -40,8 +40,8 @@ def why_disowned(hash_: Hash, evidence: Evidence) -> Reason:
     return Reason(
         kind=ReasonKind.NOT_IN_SIGNED_LIST,
         tone=Tone.AGAINST,
-        text=f"{evidence.origin_name} lists {count} {hash_.scheme} hashes for {evidence.release}, all signed, "
-        "and this is not one of them",
+        text=f"this hash is not among the {count} signed checksums that {evidence.origin_name} publishes for "
+        f"{evidence.release}",
         evidence=(*documents, *signers),
     )
 

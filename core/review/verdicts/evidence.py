@@ -137,7 +137,7 @@ class Evidence(Struct, frozen=True, dict=True):
         match observation:
             case ReportedByRegistry(platform=Platform() as platform) if hash_.scheme == H1:
                 if hash_ not in self.origin_h1s.get(platform, {hash_}):
-                    return f"the {platform} package of {self.origin_name} has another h1"
+                    return f"the {platform} package on {self.origin_name} has a different h1"
             case ComputedLocally() if not self._from_origin(observation):
                 return self._other_bytes(hash_, observation)
             case _:
@@ -150,10 +150,10 @@ class Evidence(Struct, frozen=True, dict=True):
             if observation.package_zh in checksums.hashes:
                 return ""
             if checksums.complete:
-                return f"{self.origin_name} does not list the archive that {observation.source} gives out"
+                return f"{self.origin_name} does not list the archive that {observation.source} serves"
         expected = self.origin_h1s.get(observation.platform)
         if hash_.scheme == H1 and expected is not None and hash_ not in expected:
-            return f"the {observation.platform} package of {self.origin_name} has another h1"
+            return f"the {observation.platform} package on {self.origin_name} has a different h1"
         return ""
 
     def lacked_by_origin(self, hash_: Hash, platform: Platform | None) -> bool:
@@ -174,9 +174,9 @@ class Evidence(Struct, frozen=True, dict=True):
                 if not isinstance(observation, ReportedByRegistry) or hash_.scheme != H1:
                     continue
                 if self.contradiction(hash_, observation):
-                    return f"{self.origin_name} reports a wrong h1 for {observation.platform}"
+                    return f"{self.origin_name} reports an incorrect h1 for {observation.platform}"
                 if observation.platform in self.platforms and observation.platform not in self.origin_h1s:
-                    return f"the {observation.platform} package could not be held against what the registry reports"
+                    return f"the h1 that the registry reports for {observation.platform} could not be verified"
         return ""
 
     def counts(self, hash_: Hash, observation: Observation) -> bool:

@@ -34,7 +34,7 @@ def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
     if origin is None:
         if not evidence.mirror_answered:
             yield make_open_reason(
-                ReasonKind.SOURCE_NOT_CONFIGURED, f"the origin registry {evidence.origin_name} is not among the sources"
+                ReasonKind.SOURCE_NOT_CONFIGURED, f"the origin registry {evidence.origin_name} was not queried"
             )
         return
     match origin.outcome:
@@ -48,12 +48,12 @@ def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
             if _nobody_has_it(evidence):
                 yield make_open_reason(
                     ReasonKind.RELEASE_NOT_FOUND,
-                    f"no package of {evidence.release} was there to be hashed: {origin.detail}",
+                    f"no source has a package for {evidence.release}: {origin.detail}",
                 )
             elif evidence.may_be_hidden:
                 yield make_open_reason(
                     ReasonKind.PLATFORMS_UNKNOWN,
-                    f"{evidence.origin_name} does not show which packages {evidence.release} has: {origin.detail}",
+                    f"{evidence.origin_name} did not list the packages for {evidence.release}: {origin.detail}",
                 )
         case Outcome.ANSWERED if hash_.scheme == ZH:
             yield from _open_in_list(evidence)
@@ -66,12 +66,12 @@ def _open_questions(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
 def _open_in_list(evidence: Evidence) -> Iterator[Reason]:
     if evidence.zh_list is None:
         yield make_open_reason(
-            ReasonKind.CHECKSUMS_UNUSABLE, f"the list of zh hashes of {evidence.origin_name} cannot be used"
+            ReasonKind.CHECKSUMS_UNUSABLE, f"{evidence.origin_name} returned no usable checksum list"
         )
     elif not evidence.zh_list.complete:
         yield make_open_reason(
             ReasonKind.CHECKSUMS_INCOMPLETE,
-            f"the lists of {evidence.origin_name} do not cover every platform of the release",
+            f"the checksums from {evidence.origin_name} do not cover every platform of the release",
         )
 
 
@@ -82,7 +82,7 @@ def _without_archive(evidence: Evidence) -> Iterator[Reason]:
             if package.outcome is Outcome.ANSWERED and package.basis is Basis.DIRECTORY:
                 yield make_open_reason(
                     ReasonKind.PACKAGE_UNPACKED,
-                    f"{result.source.id} has the package of {package.platform} unpacked, and a folder has no zh",
+                    f"the {package.platform} package in {result.source.id} is unpacked, so its zh cannot be computed",
                     platform=package.platform,
                 )
 
@@ -101,7 +101,7 @@ def _nobody_has_it(evidence: Evidence) -> str:
         return ""
     if any(result.outcome is Outcome.ANSWERED for result in evidence.audit.source_answers):
         return ""
-    return evidence.origin.hint or "check the address and the version"
+    return evidence.origin.hint or "check the provider address and version"
 
 
 def _open_packages(evidence: Evidence) -> tuple[tuple[Platform, PackageFacts | None], ...]:
@@ -132,13 +132,13 @@ def _others(evidence: Evidence) -> tuple[SourceAnswer, ...]:
 def what_settles(hash_: Hash, evidence: Evidence) -> str:
     """Return a hint for completing the check of an unchecked hash."""
     if evidence.unasked_mirrors:
-        return "add the mirror that the policy trusts to the sources"
+        return "add the policy's trusted mirror as a source"
     if unavailable := _silent(evidence):
-        return _hints(unavailable) or "ask again when the source answers"
+        return _hints(unavailable) or "check again when the source is available"
     if evidence.origin is None and not evidence.mirror_answered:
-        return f"add the source “direct”, so that {evidence.origin_name} is asked"
+        return f"add the `direct` source to query {evidence.origin_name}"
     if not_found_hint := _nobody_has_it(evidence):
-        return "a source that has the release would settle it; " + not_found_hint
+        return "add a source that has this release; " + not_found_hint
     if hash_.scheme != H1 and evidence.origin_answered and not evidence.mirror_answered:
         return _for_the_list(evidence)
     claimed = {o.platform for o in evidence.observations(hash_) if o.platform is not None}
@@ -146,16 +146,18 @@ def what_settles(hash_: Hash, evidence: Evidence) -> str:
     likely = tuple(item for item in pending if item[0] in claimed) or pending
     skipped = [platform for platform, package in likely if package is None or package.outcome is Outcome.NOT_ASKED]
     if not likely and evidence.may_be_hidden and evidence.origin is not None:
-        return "a source that has all of the release would settle it; " + (evidence.origin.hint or "check the address")
+        return "add a source that has every package of this release; " + (
+            evidence.origin.hint or "check the provider address"
+        )
     if not likely and hash_.scheme == ZH and any(_without_archive(evidence)):
-        return "a source that has the package as an archive would settle it"
+        return "add a source that has the package as a zip archive"
     if skipped or not likely:
         few = skipped and len(skipped) <= _NAMED
-        target = f"the package of {' or '.join(map(str, skipped))}" if few else "every platform of the release"
+        target = f"the package for {' or '.join(map(str, skipped))}" if few else "every platform of the release"
         failed = [package for _, package in likely if package is not None and package.outcome is not Outcome.NOT_ASKED]
         if not failed:
-            return f"downloading {target} would settle it"
-        return join_hints((f"downloading {target} may settle it", _hints(failed)))
+            return f"check {target} to verify this hash"
+        return join_hints((f"check {target}, which may verify this hash", _hints(failed)))
     return _after_failure(tuple(package for _, package in likely if package is not None))
 
 
@@ -169,8 +171,8 @@ def _for_the_list(evidence: Evidence) -> str:
     if hints := _hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
     if evidence.zh_list is None:
-        return "the problems of the source tell why its list cannot be used; ask again when that is mended"
-    return "ask again when the source answers for every platform"
+        return "resolve the problems reported for the registry's checksums, then check again"
+    return "check again when the source responds for every platform"
 
 
 def _after_failure(failed: tuple[PackageFacts, ...]) -> str:
@@ -178,5 +180,5 @@ def _after_failure(failed: tuple[PackageFacts, ...]) -> str:
     if hints := _hints(package for package in failed if package.outcome is not Outcome.ANSWERED):
         return hints
     if any(package.outcome is not Outcome.ANSWERED for package in failed):
-        return "ask again when the source gives out the package"
-    return "a package that the source's own documents stand behind would settle it; ask who runs the source"
+        return "check again when the package is available"
+    return "ask the source's operator for a package that passes its checksum and signature checks"

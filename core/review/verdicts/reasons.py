@@ -117,9 +117,9 @@ def describe(hash_: Hash, observation: Observation, *, counts: bool, contradicti
     caveat = contradiction or observation.refused
     text, evidence = _tell(hash_, observation)
     if rule:
-        text = f"{text}; {rule} {_trusts(observation)}"
+        text = f"{text} ({rule} {_trusts(observation)})"
     return Reason(
-        kind=ReasonKind.OBSERVATION, tone=tone, text=f"{text}; but {caveat}" if caveat else text, evidence=evidence
+        kind=ReasonKind.OBSERVATION, tone=tone, text=f"{text}, but {caveat}" if caveat else text, evidence=evidence
     )
 
 
@@ -128,7 +128,7 @@ def _trusts(observation: Observation) -> str:
         case SignedBy():
             return "trusts this key"
         case OtherSignature():
-            return "names this signer"
+            return "trusts this signer"
         case _:
             return "trusts this mirror"
 
@@ -140,10 +140,12 @@ def _tell(hash_: Hash, observation: Observation) -> tuple[str, tuple[str, ...]]:
         case ReportedByRegistry():
             return _tell_reported(hash_, observation)
         case ReportedByTrustedMirror():
-            return f"the trusted mirror {observation.source} lists it", (_document(observation.document),)
+            return f"listed by the trusted mirror {observation.source}", (_document(observation.document),)
         case ListedByMirror():
             suffix = f" for {observation.platform}" if observation.platform else ""
-            return f"{observation.source} claims it{suffix}, which proves nothing", (_document(observation.document),)
+            return f"listed by {observation.source}{suffix} (not proof of authenticity)", (
+                _document(observation.document),
+            )
         case ComputedLocally():
             return _tell_computed(observation)
         case OtherSignature():
@@ -156,12 +158,12 @@ def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
     date = f" on {observation.signed_at:%Y-%m-%d}" if observation.signed_at else ""
     match observation.state:
         case SignatureState.GOOD:
-            state = "the signature is good"
+            state = "good signature"
         case SignatureState.EXPIRED_KEY | SignatureState.EXPIRED_SIGNATURE if observation.valid_when_signed:
-            state = f"{observation.state.label}, valid when it signed"
+            state = f"{observation.state.label}, valid at signing time"
         case _:
             state = observation.state.label
-    text = f"{_place(observation.document, observation.line)} is signed{date} by {observation.key_id}: {state}"
+    text = f"{_place(observation.document, observation.line)} was signed by {observation.key_id}{date}: {state}"
     evidence = [f"key {fingerprint_groups(observation.fingerprint)}"]
     if observation.signing_fingerprint not in {"", observation.fingerprint}:
         evidence.append(f"signing subkey {fingerprint_groups(observation.signing_fingerprint)}")
@@ -171,32 +173,33 @@ def _tell_signed(observation: SignedBy) -> tuple[str, tuple[str, ...]]:
 
 def _tell_other(observation: OtherSignature) -> tuple[str, tuple[str, ...]]:
     signature = observation.signature
-    return f"{signature_in_words(signature)}, at {observation.source}", signature_evidence(signature)
+    return f"{signature_in_words(signature)} (from {observation.source})", signature_evidence(signature)
 
 
 def _tell_reported(hash_: Hash, observation: ReportedByRegistry) -> tuple[str, tuple[str, ...]]:
     evidence = (_document(observation.document),)
     if observation.shape is ListShape.SUMS:
         name = f" as {observation.file_name}" if observation.file_name else ""
-        return f"the origin registry lists it in {_place(observation.document, observation.line)}{name}", evidence
+        return f"listed by the origin registry in {_place(observation.document, observation.line)}{name}", evidence
     suffix = f" for {observation.platform}" if observation.platform else ""
-    unsigned = ", unsigned" if hash_.scheme == "h1" else ""
-    return f"the origin registry reports it in “{observation.shape}”{suffix}{unsigned}", evidence
+    unsigned = " (unsigned)" if hash_.scheme == "h1" else ""
+    return f"reported by the origin registry{suffix} in its “{observation.shape}” metadata{unsigned}", evidence
 
 
 def _tell_computed(observation: ComputedLocally) -> tuple[str, tuple[str, ...]]:
     basis = "directory" if observation.basis is Basis.DIRECTORY else "package"
-    text = f"computed here from the {observation.platform} {basis} of {observation.source}"
+    text = f"computed locally from the {observation.platform} {basis} (source: {observation.source})"
     if observation.recorded:
         day = "" if observation.computed_on is None else f" on {observation.computed_on:%Y-%m-%d}"
         text = (
-            f"computed{day} from the {observation.platform} {basis} of {observation.source} by whoever made the"
-            " evidence, and not here"
+            f"computed{day} by the evidence bundle's author, not locally, from the {observation.platform} "
+            f"{basis} (source: {observation.source})"
         )
     elif observation.computed_on is not None:
         text = (
-            f"computed here on {observation.computed_on:%Y-%m-%d} from bytes with the digest of the"
-            f" {observation.platform} {basis} of {observation.source}, which were not fetched again"
+            f"computed locally on {observation.computed_on:%Y-%m-%d} (cached). The {observation.platform} "
+            f"{basis} (source: {observation.source}) is listed with the same checksum and was not downloaded "
+            "again"
         )
     evidence = [observation.location] if observation.location else []
     if observation.package_zh is not None:

@@ -30,12 +30,13 @@ from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
-_REFUSED: Final = "it stands in evidence that nobody whom you named has signed"
+_REFUSED: Final = "the evidence bundle is not signed by a trusted key"
 HOW_TO_VOUCH: Final = Hint(
-    "have its maker sign it, and name their key with --evidence-signers; or pin the providers' keys in the policy",
+    "have the bundle's author sign it and pass their key with `--evidence-signers`, or pin the providers' "
+    "keys in the policy",
     Action.TRUST_EVIDENCE_SIGNER,
 )
-_PACKAGE: Final = "what it holds is the word of whoever made the evidence, which nobody whom you named has signed"
+_PACKAGE: Final = "its hashes come from an evidence bundle that is not signed by a trusted key"
 
 
 def as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
@@ -62,7 +63,7 @@ def limited(audit: Audit, policy: Policy, now: datetime) -> Audit:
     if recorded is None or recorded.vouched:
         return audit
     if (key := _signer(recorded, policy, audit, now)) is not None:
-        signer = f"{key.owner or 'the key'} of {key.rule}"
+        signer = f"{key.owner or 'a trusted key'} ({key.rule})"
         return replace(audit, recorded=replace(recorded, signer=signer, doubt=""))
     pinned = frozenset(trusted_key.fingerprint for trusted_key in policy.keys_for(audit.address))
     results = tuple(_limited(result, pinned, recorded) for result in audit.source_answers)
@@ -81,7 +82,7 @@ def _left_out(audit: Audit, recorded: RecordedEvidence) -> Iterator[SourceAnswer
         yield SourceAnswer(
             source=source,
             outcome=Outcome.NO_ANSWER,
-            detail=f"the evidence does not have it, which counts for nothing, since {recorded.doubt}",
+            detail=f"it is missing from the evidence bundle, which is not trusted because {recorded.doubt}",
             hint=HOW_TO_VOUCH,
         )
 
@@ -102,9 +103,7 @@ def _limited(answer: SourceAnswer, pinned: Collection[str], recorded: RecordedEv
         return replace(
             answer,
             outcome=answer.outcome if unavailable else Outcome.NO_ANSWER,
-            detail=answer.detail
-            if unavailable
-            else f"what the evidence says counts for nothing, since {recorded.doubt}",
+            detail=answer.detail if unavailable else f"the evidence bundle is not trusted because {recorded.doubt}",
             hint=answer.hint if unavailable else HOW_TO_VOUCH,
             observations=observations,
             packages=tuple(map(_unproven, answer.packages)),
@@ -159,7 +158,7 @@ def _lists(lists: Iterable[HashList], pinned: Collection[str], signed: Collectio
 def resting_on(recorded: RecordedEvidence, counted: Collection[Observation]) -> Reason:
     """Build the note that a verdict comes from a bundle. `accepted` are the confirming observations."""
     signed = any(isinstance(observation, SignedBy | OtherSignature) for observation in counted)
-    suffix = "; its signature was verified again here" if signed else ""
+    suffix = ". The signature on this hash was verified again locally" if signed else ""
     return Reason(
-        kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded on {recorded.when}, by {recorded.maker}{suffix}"
+        kind=ReasonKind.FROM_BUNDLE, tone=Tone.NOTE, text=f"recorded by {recorded.maker} on {recorded.when}{suffix}"
     )

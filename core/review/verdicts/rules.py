@@ -87,14 +87,14 @@ def _with_record(judgement: Judgement, hash_: Hash, evidence: Evidence) -> Judge
 def _never_matches(hash_: Hash, evidence: Evidence) -> Judgement:
     """A malformed `h1` or `zh` is unexplained. An unknown scheme is unchecked, since a newer client may use it."""
     is_known_scheme = hash_.scheme in PREFERRED_SCHEMES
-    action = "drop it" if is_known_scheme else "drop it unless a newer client is meant to read it"
+    action = "remove this hash" if is_known_scheme else "remove this hash unless a newer Terraform or OpenTofu needs it"
     flaw = Reason(kind=ReasonKind.MALFORMED_HASH, tone=Tone.AGAINST if is_known_scheme else Tone.OPEN, text=hash_.flaw)
     return Judgement(
         verdict=Verdict.UNEXPLAINED if is_known_scheme else Verdict.UNCHECKED,
         reasons=(
             flaw,
             *_told(hash_, evidence),
-            Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=f"it protects nothing; {action}"),
+            Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=f"{action}. It provides no protection"),
         ),
     )
 
@@ -115,7 +115,9 @@ def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgemen
             verdict=Verdict.NEW,
             reasons=(
                 Reason(
-                    kind=ReasonKind.CLIENT_WOULD_RECORD, tone=Tone.FOR, text=f"a client would record it: {recorded}"
+                    kind=ReasonKind.CLIENT_WOULD_RECORD,
+                    tone=Tone.FOR,
+                    text=f"`providers lock` would add this hash: {recorded}",
                 ),
                 *observed,
             ),
@@ -127,7 +129,7 @@ def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgemen
                 Reason(
                     kind=ReasonKind.CLIENT_WOULD_RECORD,
                     tone=Tone.AGAINST,
-                    text=f"a client would record it, but {blocker}",
+                    text=f"`providers lock` would add this hash, but {blocker}",
                 ),
                 *observed,
             ),
@@ -135,13 +137,19 @@ def _judged_unlocked(hash_: Hash, evidence: Evidence, recorded: str) -> Judgemen
     signature = None if blocker else evidence.signed_beyond_the_client(hash_)
     if signature is not None:
         verified = signature.signature
-        text = f"{verified.rule} names the signer, {verified.signer.name}; no client would record it by this signature"
+        text = (
+            f"signed by {verified.signer.name}, which {verified.rule} trusts. Terraform and OpenTofu do not read this "
+            "signature"
+        )
         return Judgement(
             verdict=Verdict.NEW,
             reasons=(Reason(kind=ReasonKind.TRUSTED_SIGNER, tone=Tone.FOR, text=text), *observed),
             beyond_the_client=True,
         )
-    reason = blocker or "the selection rule does not record it: nothing that the client trusts stands behind it here"
+    reason = (
+        blocker
+        or "not added automatically: `providers lock` would not add this hash for the selected platforms and sources"
+    )
     tone = Tone.AGAINST if blocker else Tone.NOTE
     return Judgement(
         verdict=Verdict.OFFERED, reasons=(Reason(kind=ReasonKind.NOT_SELECTED, tone=tone, text=reason), *observed)
@@ -178,15 +186,15 @@ def _objection(hash_: Hash, evidence: Evidence) -> str:
         if contradiction := evidence.contradiction(hash_, observation):
             return contradiction
     if is_disowned(hash_, evidence):
-        return f"the signed list of {evidence.origin_name} does not contain it"
+        return f"it is not in the signed checksums from {evidence.origin_name}"
     if reports and hash_.scheme == ZH:
-        return f"no list of checksums of {evidence.origin_name} has it"
+        return f"it is not in any checksum list from {evidence.origin_name}"
     if reports:
         return evidence.report_doubt
     if rejections := _refusals(hash_, evidence):
-        return f"what speaks for it does not count: {rejections}"
+        return f"its evidence was rejected: {rejections}"
     if evidence.decided:
-        return f"nothing of {' or '.join(evidence.authorities) or 'the mirror that the policy trusts'} confirms it"
+        return f"it is not confirmed by {' or '.join(evidence.authorities) or 'the trusted mirror'}"
     return ""
 
 
@@ -198,23 +206,23 @@ def _refusals(hash_: Hash, evidence: Evidence) -> str:
 
 def _nobody(hash_: Hash, evidence: Evidence) -> str:
     if rejections := _refusals(hash_, evidence):
-        return f"nothing that speaks for it counts: {rejections}"
+        return f"the evidence for this hash was rejected: {rejections}"
     if evidence.mirror_answered:
         first, *others = evidence.authorities
         subject = f"neither {' nor '.join([first, *others])} has a" if others else f"{first} has no"
-        return f"{subject} package of {evidence.release} with this hash"
+        return f"{subject} package with this hash for {evidence.release}"
     if not evidence.origin_decides:
-        return f"{evidence.origin_name} does not know {evidence.release}, and no other source has such a package"
+        return f"{evidence.origin_name} does not have {evidence.release}, and no other source has a matching package"
     if evidence.trusted_keys and hash_.scheme == H1:
-        return f"every package of {evidence.release} that a pinned key has signed was hashed, and none has this h1"
+        return f"all packages of {evidence.release} signed by a pinned key were hashed, and none matches this h1"
     if evidence.trusted_keys:
         return (
-            f"{evidence.origin_name} lists its zh hashes for {evidence.release} without the signature of a pinned"
-            " key, and this is not one of them"
+            f"this hash is not among the checksums that {evidence.origin_name} publishes for "
+            f"{evidence.release}, which are not signed by a pinned key"
         )
     if hash_.scheme == H1:
-        return f"every package of {evidence.release} was hashed, and none has this h1"
-    return f"{evidence.origin_name} lists its zh hashes for {evidence.release}, unsigned, and this is not one of them"
+        return f"all packages of {evidence.release} were hashed, and none matches this h1"
+    return f"this hash is not among the unsigned checksums that {evidence.origin_name} publishes for {evidence.release}"
 
 
 def _advice(hash_: Hash, evidence: Evidence) -> Reason:
@@ -226,10 +234,12 @@ def _advice(hash_: Hash, evidence: Evidence) -> Reason:
         }
     )
     if evidence.origin is not None and evidence.origin.outcome is Outcome.NOT_THERE:
-        hint = evidence.origin.hint or "check the address and the version"
-        text = hint + f"; a hash of a release that {evidence.origin_name} does not have need not be a wrong one"
+        hint = evidence.origin.hint or "check the provider address and version"
+        text = hint + f". The hash may still be correct, since {evidence.origin_name} does not have this release"
     elif mirrors:
-        text = f"drop it, or ask who runs {', '.join(mirrors)} why the package differs from the origin's"
+        text = (
+            f"remove this hash, or ask the operator of {', '.join(mirrors)} why the package differs from the origin's"
+        )
     else:
-        text = "drop it, unless you know where it came from: a client would accept the package it stands for"
+        text = "remove this hash unless you know where it came from. `init` will accept a package that matches it"
     return Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text=text)

@@ -20,7 +20,7 @@ def open_at_mirror(answer: SourceAnswer) -> Iterator[Reason]:
 
 
 def not_heard(name: str, answer: SourceAnswer) -> Reason:
-    state = "was not asked" if answer.outcome is Outcome.NOT_ASKED else "did not answer"
+    state = "was not queried" if answer.outcome is Outcome.NOT_ASKED else "could not be checked"
     kind = ReasonKind.SOURCE_NOT_QUERIED if answer.outcome is Outcome.NOT_ASKED else ReasonKind.SOURCE_FAILED
     text = f"{name} {state}: {answer.detail}" if answer.detail else f"{name} {state}"
     return make_open_reason(kind, text, source=name, cause=answer.cause)
@@ -29,23 +29,23 @@ def not_heard(name: str, answer: SourceAnswer) -> Reason:
 def unsettled(answer: SourceAnswer, hopeless: frozenset[Platform] = frozenset()) -> Iterator[Reason]:
     if answer.platforms is None:
         yield make_open_reason(
-            ReasonKind.PLATFORMS_UNKNOWN, f"{answer.source.id} does not say which platforms the release has"
+            ReasonKind.PLATFORMS_UNKNOWN, f"{answer.source.id} does not list the release's platforms"
         )
     for platform, package in open_packages(answer, hopeless):
         if package is None or package.outcome is Outcome.NOT_ASKED:
             yield make_open_reason(
-                ReasonKind.PACKAGE_NOT_DOWNLOADED, f"the package of {platform} was not downloaded", platform=platform
+                ReasonKind.PACKAGE_NOT_DOWNLOADED, f"the {platform} package was not downloaded", platform=platform
             )
         elif package.outcome is Outcome.ANSWERED:
             yield make_open_reason(
                 ReasonKind.PACKAGE_UNUSABLE,
-                f"the package of {platform} cannot be used: {package.detail or package.client_refusal}",
+                f"the {platform} package is unusable: {package.detail or package.client_refusal}",
                 platform=platform,
             )
         else:
             yield make_open_reason(
                 ReasonKind.PACKAGE_FAILED,
-                f"the package of {platform} could not be had: {package.detail}",
+                f"the {platform} package is unavailable: {package.detail}",
                 platform=platform,
                 cause=package.cause,
             )
