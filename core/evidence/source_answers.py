@@ -68,7 +68,7 @@ class Problem(Struct, frozen=True, kw_only=True):
 class Outcome(LabelledEnum):
     """The result of a query. NOT_THERE is a definite response; NO_ANSWER is a failure to get one."""
 
-    ANSWERED = "answered", "responded"
+    ANSWERED = "answered", "available"
     NOT_THERE = "not there", "not found"
     NO_ANSWER = "no answer", "unavailable"
     NOT_ASKED = "not asked", "not queried"

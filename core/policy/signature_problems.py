@@ -30,10 +30,11 @@ _CODES: Final[Mapping[EvidenceState, tuple[ProblemCode, Severity]]] = {
     EvidenceState.LOG_UNKNOWN: (ProblemCode.OTHER_SIGNATURE_LOG, Severity.WARNING),
 }
 _HINTS: Final[Mapping[ProblemCode, str]] = {
-    ProblemCode.OTHER_SIGNATURE_UNKNOWN: "to trust this key, get it from its owner through a channel other than the registry and add it to the "
-    "policy",
+    ProblemCode.OTHER_SIGNATURE_UNKNOWN: (
+        "to trust this key, get it from its owner (not from the registry) and add it to the policy"
+    ),
     ProblemCode.OTHER_SIGNATURE_UNSUPPORTED: "ask the signer for a signature in a supported format",
-    ProblemCode.OTHER_SIGNATURE_IDENTITY: "compare the identity with the policy's `signing_identity` block. They must match exactly",
+    ProblemCode.OTHER_SIGNATURE_IDENTITY: "check that the policy's `signing_identity` block matches exactly",
     ProblemCode.OTHER_SIGNATURE_LOG: "ask the signer for a transparency log proof, or update the trusted root",
 }
 _ASK: Final = "contact the signer through a channel other than the registry"

@@ -11,6 +11,8 @@ from lockwarden.core.values.severity import Severity
 
 
 class ExitCode(IntEnum):
+    """The process exit code."""
+
     NOTHING_TO_OBJECT = 0
     FINDINGS = 1
     UNUSABLE_INPUT = 2

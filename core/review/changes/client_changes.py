@@ -30,8 +30,8 @@ def client_problems(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cl
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
         severity=Severity.NOTE if given else Severity.WARNING,
-        message=f"the lock file header changed from {_named(side.client)} at {side.name} to {_named(current)}. The file "
-        f"is checked with {applied}",
+        message=f"the lock file header changed from {_named(side.client)} at {side.name} to {_named(current)}. "
+        f"The file is checked with {applied}",
         hint=Hint(
             f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. The client "
             "determines the signature rules and how registry.terraform.io/hashicorp entries are resolved",

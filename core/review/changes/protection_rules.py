@@ -30,7 +30,7 @@ def protection_changes(
         )
         return
     for scheme, consequence in (
-        (H1, ("packages from unpacked mirrors are no longer checked, and commands after `init` have no hash to match")),
+        (H1, "packages from unpacked mirrors are no longer checked, and commands after `init` have no hash to match"),
         (ZH, "OCI mirrors cannot be used, and the remaining hashes are not in the signed checksums"),
     ):
         if _of_scheme(before, scheme) and not _of_scheme(after, scheme):
@@ -46,9 +46,9 @@ def protection_changes(
             )
     lost, lost_h1 = (_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
     if lost:
-        yield _fewer(f"the last known hash for {_listed(lost)} was removed")
+        yield _fewer(f"the last known hash for {_listed(lost)} was removed", lost)
     if lost_h1 - lost and _of_scheme(after, H1):
-        yield _fewer(f"the last known h1 hash for {_listed(lost_h1 - lost)} was removed")
+        yield _fewer(f"the last known h1 hash for {_listed(lost_h1 - lost)} was removed", lost_h1 - lost)
     old_h1, new_h1 = len(_of_scheme(before, H1)), len(_of_scheme(after, H1))
     old_zh, new_zh = len(_of_scheme(before, ZH)), len(_of_scheme(after, ZH))
     # The zh hashes cover all packages. If they dropped by as much, the release simply has fewer platforms.
@@ -61,13 +61,14 @@ def _listed(platforms: Iterable[Platform]) -> str:
     return ", ".join(str(platform) for platform in sorted(platforms, key=by_popularity))
 
 
-def _fewer(message: str) -> Change:
+def _fewer(message: str, platforms: Iterable[Platform] = ()) -> Change:
+    options = " ".join(f"--platform {platform}" for platform in sorted(platforms, key=by_popularity))
     return Change(
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
         hint=Hint(
-            "run `lockwarden lock` with `--platform` for each platform you still use",
+            f"if you still need the hashes, run `lockwarden lock {options}`" if options else str(_LOCK),
             Action.LOCK_REMOVED_PLATFORMS,
         ),
     )

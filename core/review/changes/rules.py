@@ -69,7 +69,8 @@ def _new_provider(address: ProviderAddress, context: ChangeContext) -> Iterator[
         yield Change(
             kind=ChangeKind.NEAR_NAME,
             severity=Severity.WARNING,
-            message=f"the {lookalike.part} {_spelt(lookalike, address)} of the new provider {address} looks like {lookalike.known}",
+            message=f"the {lookalike.part} {_spelt(lookalike, address)} of the new provider {address} "
+            f"looks like {lookalike.known}",
             hint="check the spelling. This could be a typo or typosquatting",
         )
 

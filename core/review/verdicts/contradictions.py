@@ -38,7 +38,8 @@ def _wrong_reports(evidence: Evidence) -> Iterator[Problem]:
                 yield Problem(
                     code=ProblemCode.REGISTRY_H1_DIFFERS,
                     severity=Severity.ERROR,
-                    message=f"{evidence.origin_name} reports {hash_} for {platform}, but the package hashes to {actual}",
+                    message=f"{evidence.origin_name} reports {hash_} for {platform}, "
+                    f"but the package hashes to {actual}",
                     hint="report this to the registry. OpenTofu does not verify reported h1 hashes and would "
                     "lock the wrong one",
                     source=observation.source,
