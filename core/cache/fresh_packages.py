@@ -1,4 +1,4 @@
-"""A package store that takes packages in and gives none from earlier runs out, so that all is computed anew."""
+"""A package store that ignores earlier runs, so that every hash is recomputed."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from lockwarden.core.values.hashes import Hash
 
 
 class FreshPackageStore(PackageStore):
-    """What arrives is kept for later runs as ever; within this one it is found again."""
+    """Caches packages as usual, but finds only those added during this run."""
 
     def __init__(
         self,
@@ -28,19 +28,16 @@ class FreshPackageStore(PackageStore):
         self._arrived: set[tuple[str, Hash]] = set()
 
     async def find(self, zh: Hash) -> KnownPackage | None:
-        """What has arrived in this run, and nothing else that is there."""
         return await super().find(zh) if (self._giver, zh) in self._arrived else None
 
     async def keep(
         self, arriving: ArrivingFile, size: int, *, promised: Callable[[Hash], bool] = lambda _: True
     ) -> StoredPackage:
-        """Take a package that has arrived whole."""
         stored = await super().keep(arriving, size, promised=promised)
         self._has_arrived(stored)
         return stored
 
     async def learn(self, package: KnownPackage, *, promised: bool, lasting: bool) -> None:
-        """Take in what somebody else has computed in this run."""
         await super().learn(package, promised=promised, lasting=lasting)
         self._has_arrived(package)
 

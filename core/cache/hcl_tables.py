@@ -1,8 +1,7 @@
-"""The tables of python-hcl2's parser, which take more than a second to make, in the user's cache.
+"""Cache for python-hcl2's parser tables, which take over a second to build.
 
-python-hcl2 itself keeps them beside its own code, which helps nobody whose installation cannot be written to, and as a
-pickle, which is a program. Here they are plain data, sealed with the user's own key: tables that somebody else put
-there are not used, and could not do anything if they were.
+python-hcl2 stores them next to its own code, which fails on a read-only installation, and as a pickle, which can
+execute code. This cache stores plain data authenticated with the user's key, so planted tables are ignored.
 """
 
 from __future__ import annotations
@@ -26,50 +25,46 @@ from lockwarden.core.system.safe_open import open_to_read
 _FILE: Final = "hcl2-tables"
 _MAX_SIZE: Final = 16 * 1024 * 1024
 _NOT_DATA: Final = ("postlex",)
-"""Options of the parser that are objects of python-hcl2."""
+"""Parser options that are python-hcl2 objects rather than plain data."""
 
 
 class Tables(Struct, frozen=True, kw_only=True):
-    """Where the tables are kept."""
-
     folder: Path
-    """The user's cache folder."""
+    """The user's cache directory."""
     key_file: Path
-    """The user's own key, which tells tables of this user's runs from all others."""
+    """The key that authenticates cached tables."""
 
     def parser(self, made_by: Callable[[], Any] | None = None) -> Any:
-        """The parser from the tables that are kept here, or else the one that `made_by` (python-hcl2, when not given)
-        makes, whose tables are kept from now on.
-        """
+        """Load the parser from cached tables, or build it and cache its tables."""
         from hcl2.parser import parser
         from hcl2.postlexer import PostLexer
         from lark import Lark
 
         purpose, key = _purpose(), UserKey.at(self.key_file)
-        found = None if key is None else self._load(purpose, key)
-        if found is not None:
-            # As lark's own stand-alone parsers do; what such tables lack in another version shows at once.
+        tables = None if key is None else self._load(purpose, key)
+        if tables is not None:
+            # Same call as lark's standalone parsers. Incompatible tables fail immediately.
             with contextlib.suppress(AssertionError, AttributeError, LookupError, TypeError, ValueError):
-                return Lark._load_from_dict(found["data"], found["memo"], postlex=PostLexer())  # type: ignore[no-untyped-call]
-        made = (made_by or parser)()
+                return Lark._load_from_dict(tables["data"], tables["memo"], postlex=PostLexer())  # type: ignore[no-untyped-call]
+        new_parser = (made_by or parser)()
         if key is not None:
-            self._keep(purpose, key, made)
-        return made
+            self._keep(purpose, key, new_parser)
+        return new_parser
 
     def _load(self, purpose: str, key: UserKey) -> dict[str, Any] | None:
         try:
             file = open_to_read(self.folder / _FILE, follow=False)
-            with os.fdopen(file, "rb") as opened:
-                sealed = opened.read(_MAX_SIZE)
+            with os.fdopen(file, "rb") as stream:
+                sealed = stream.read(_MAX_SIZE)
         except OSError:
             return None
         content = key.opened(purpose, sealed)
-        # Sealed by this user's own run; and marshal makes data, never something that runs.
-        found = None if content is None else marshal.loads(content)  # noqa: S302
-        return found if isinstance(found, dict) else None
+        # The content is authenticated, and unmarshalling does not execute code.
+        tables = None if content is None else marshal.loads(content)  # noqa: S302
+        return tables if isinstance(tables, dict) else None
 
     def _keep(self, purpose: str, key: UserKey, made: Any) -> None:
-        """Write the tables in one step; where that cannot be done, they are made again another time."""
+        """Write the tables atomically. On failure, a later run rebuilds them."""
         import pickle
 
         saved = io.BytesIO()
@@ -78,12 +73,12 @@ class Tables(Struct, frozen=True, kw_only=True):
             sealed = key.seal(purpose, marshal.dumps(pickle.loads(saved.getvalue())))  # noqa: S301 - saved just now
             make_private(self.folder)
             put_in_place(self.folder / _FILE, sealed)
-        except (OSError, ValueError):  # ValueError: tables that are not plain data in a later version
+        except (OSError, ValueError):  # ValueError: a later version's tables may not be plain data
             return
 
 
 def _purpose() -> str:
-    """What has to be the same for tables to be usable: the grammar, and the programs that make and read them."""
+    """Bind the cached tables to the grammar and to the library and Python versions."""
     from importlib.metadata import version
 
     import hcl2.parser
@@ -94,6 +89,6 @@ def _purpose() -> str:
 
 
 def remove_tables(folder: Path) -> None:
-    """Remove the tables that are kept in the user's cache folder. They are made again when they are needed."""
+    """Delete the cached tables. They are rebuilt on demand."""
     with contextlib.suppress(OSError):
         (folder / _FILE).unlink()

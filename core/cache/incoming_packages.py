@@ -1,4 +1,4 @@
-"""A package on its way into the store: written and hashed while it comes, in as many attempts as it takes."""
+"""Write and hash a package while it downloads."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ _T = TypeVar("_T")
 
 
 class Arrival(Generic[_T]):
-    """One package on its way into a store. What came is kept while attempts to fetch it break off and go on."""
+    """A download in progress. Received bytes survive an interrupted attempt, so that it can resume."""
 
     def __init__(
         self, *, limit: int, open_file: Callable[[], ArrivingFile], keep: Callable[[ArrivingFile, int], Awaitable[_T]]
     ) -> None:
-        """`limit` is the most bytes that a package may have; `open_file` raises OSError."""
+        """`limit` is the maximum package size in bytes. `open_file` may raise OSError."""
         self._limit = limit
         self._open_file = open_file
         self._keep = keep
         self._file: ArrivingFile | None = None
         self.size = 0
-        """Bytes that are there so far."""
+        """Bytes written so far."""
 
     def __enter__(self) -> Self:
         return self
@@ -35,7 +35,7 @@ class Arrival(Generic[_T]):
         self.restart()
 
     def restart(self) -> None:
-        """Forget what came so far."""
+        """Discard the bytes received so far."""
         file, self._file = self._file, None
         self.size = 0
         if file is not None:
@@ -48,33 +48,33 @@ class Arrival(Generic[_T]):
         declared_size: int | None,
         on_bytes: Callable[[int], None] = lambda _: None,
     ) -> None:
-        """Take in what `chunks` gives, behind what is there; `declared_size` is that of the whole package.
+        """Append `chunks`. `declared_size` is the size of the whole package.
 
-        Raises BadAnswerError when it is not as long as declared or longer than the limit, NoAnswerError when it cannot
-        be written, and whatever `chunks` raises; what came until then is there.
+        Raises BadAnswerError if the size is wrong or exceeds the limit, and NoAnswerError if writing fails. Errors from
+        `chunks` propagate. Bytes received before an error are retained.
         """
         if declared_size is not None and declared_size > self._limit:
             raise too_large(self._limit, Stage.PACKAGE)
         if self._file is None:
-            # At once: a cancellation while a thread did it would leave the file behind.
+            # Open synchronously: cancellation during a threaded open would leak the file.
             self._file = self._opened()
-        waiting = bytearray()
+        buffer = bytearray()
         try:
             async for chunk in chunks:
-                size = self.size + len(waiting) + len(chunk)
+                size = self.size + len(buffer) + len(chunk)
                 if size > self._limit:
                     raise too_large(self._limit, Stage.PACKAGE)
                 if declared_size is not None and size > declared_size:
                     raise _wrong_size(declared_size, f"more than {declared_size} bytes", ProblemCode.LONG_BODY)
-                waiting += chunk
-                if len(waiting) >= READ_SIZE:
-                    await self._write(self._file, waiting)
-                    waiting = bytearray()
+                buffer += chunk
+                if len(buffer) >= READ_SIZE:
+                    await self._write(self._file, buffer)
+                    buffer = bytearray()
                 on_bytes(size)
         except SourceError:
-            await self._write(self._file, waiting)
+            await self._write(self._file, buffer)
             raise
-        await self._write(self._file, waiting)
+        await self._write(self._file, buffer)
         if declared_size is not None and self.size < declared_size:
             raise _wrong_size(declared_size, f"only {self.size} bytes", ProblemCode.SHORT_BODY)
 
@@ -83,7 +83,6 @@ class Arrival(Generic[_T]):
         self.size += len(data)
 
     async def finish(self) -> _T:
-        """Keep what came as a whole package and look into it. Raises NoAnswerError when it cannot be stored."""
         file = self._file
         if file is None:
             raise RuntimeError("a package is finished that never came")
@@ -97,14 +96,13 @@ class Arrival(Generic[_T]):
 
 
 def too_large(limit: int, stage: Stage) -> SourceError:
-    """The error for a package of more than `limit` bytes."""
     return BadAnswerError(
         f"the package is larger than the limit of {limit} bytes", stage=stage, code=ProblemCode.TOO_LARGE
     )
 
 
 async def on_disk(function: Callable[..., _T], *arguments: object) -> _T:
-    """Run a function that works on a package's file in a thread. Raises NoAnswerError when the disk does not do."""
+    """Run a file operation in a thread, converting OSError to NoAnswerError."""
     try:
         return await in_thread(function, *arguments)
     except OSError as error:
@@ -112,7 +110,6 @@ async def on_disk(function: Callable[..., _T], *arguments: object) -> _T:
 
 
 def not_stored(error: OSError) -> SourceError:
-    """The error for a package that the disk did not take."""
     return NoAnswerError(
         f"the package cannot be stored: {error.strerror}",
         stage=Stage.PACKAGE,

@@ -1,7 +1,7 @@
-"""Packages that lie on the disk, hashed anew each time before anything is said of them.
+"""Read packages from disk, rehashing them on every use.
 
-Everything here blocks and runs in threads. What is looked into is a copy that was made while it was hashed, since
-others may write to a file meanwhile.
+These functions block and run in threads. Another process could modify a file while it is inspected, so they work on a
+private copy made during hashing.
 """
 
 from __future__ import annotations
@@ -27,36 +27,36 @@ _GIB: Final = 1024 * 1024 * 1024
 
 
 class StoreLimits(Struct, frozen=True, kw_only=True):
-    """How much a store takes, in bytes."""
+    """Size limits of a package store, in bytes."""
 
     package: int = 4 * _GIB
-    """The largest package."""
+    """Maximum size of one package."""
     total: int = 10 * _GIB
-    """All packages together; the ones that were not used for longest go first."""
+    """Maximum total size. The least recently used packages are evicted first."""
     archive: ArchiveLimits = msgspec.field(default_factory=ArchiveLimits)
 
 
 class StoredPackage(KnownPackage, frozen=True, kw_only=True):
-    """A package whose bytes were hashed just now."""
+    """A package that has just been hashed."""
 
     path: Path
-    """Where it lies, if it was kept. In a store another process may remove it at any time; ask `find` again."""
+    """Its location, if it was stored. Another process may evict it at any time, so call `find` again before use."""
 
 
 class PackagesOnDisk(Struct, frozen=True, kw_only=True):
-    """Reads what lies in a store's folder, or elsewhere."""
+    """Reads packages from the store or from an arbitrary path."""
 
     folder: Path
-    """Of the store; copies are made here."""
+    """The store's directory, which also holds the temporary copies."""
     limits: StoreLimits
     now: Callable[[], float]
-    """Seconds since 1970."""
+    """Returns the Unix time."""
 
     def _path(self, zh: Hash) -> Path:
         return stored_path(self.folder, zh.value)
 
     def verified(self, zh: Hash, stop: Callable[[], bool]) -> StoredPackage | None:
-        """The stored package with this `zh`, hashed and looked into; None when it is not there, or is removed now."""
+        """Hash and inspect a stored package. Return None if it is missing or invalid, deleting an invalid one."""
         path = self._path(zh)
         try:
             with OpenFile(path, follow=False) as file:
@@ -70,14 +70,14 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
         except (OSError, ArchiveError) as error:
             if isinstance(error, ArchiveError) and error.code == ArchiveFault.STOPPED:
                 raise
-            # A link, a folder, something unreadable, too large or changing: as forged as wrong bytes.
+            # Treat a symlink, a directory or an unreadable, oversized or changing file as forged.
         _remove(path)
         return None
 
     def unpacked(
         self, zh: Hash, folder: Path, kind: str, alike: Callable[[int], bool], stop: Callable[[], bool]
     ) -> int | None:
-        """Unpack the stored package with this `zh`; how many files it has, or None. Raises ArchiveError."""
+        """Unpack a stored package and return its file count, or None if it is unavailable. Raises ArchiveError."""
         try:
             with OpenFile(self._path(zh), follow=False) as file:
                 if not file.private:
@@ -95,7 +95,6 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
             return unpack_archive(copied.file, folder, kind, limits=self.limits.archive, stop=stop)
 
     def looked_at(self, zh: Hash, look: Callable[[int, Callable[[], bool]], _T], stop: Callable[[], bool]) -> _T | None:
-        """What `look` makes of the stored package with this `zh`; None when it is not there."""
         try:
             with OpenFile(self._path(zh), follow=False) as file:
                 copied = file.copied(self.folder, self.limits.package, stop) if file.private else None
@@ -107,16 +106,18 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
             return look(copied.file, stop) if zh_of_digest(copied.digest) == zh else None
 
     def adopted(self, path: Path, stop: Callable[[], bool]) -> StoredPackage:
-        """A package anywhere on the disk, hashed and looked into. Raises NoAnswerError and BadAnswerError."""
+        """Hash and inspect the package at `path`. Raises NoAnswerError or BadAnswerError."""
         try:
             with OpenFile(path, follow=True) as file:
                 copied = file.copied(self.folder, self.limits.package, stop)
             with copied:
                 return self.described(path, copied, stop)
         except ArchiveError as error:
-            # A pipe or a device says nothing of a package; a file that is too large or changes does.
-            failure = NoAnswerError if error.code == ArchiveFault.NOT_A_FILE and not path.is_dir() else BadAnswerError
-            raise failure(f"“{path}”: {error.message}", stage=Stage.FOLDER, code=package_code(error.code)) from error
+            # A pipe or device is no evidence about a package, but an oversized or changing file is.
+            error_type = (
+                NoAnswerError if error.code == ArchiveFault.NOT_A_FILE and not path.is_dir() else BadAnswerError
+            )
+            raise error_type(f"“{path}”: {error.message}", stage=Stage.FOLDER, code=package_code(error.code)) from error
         except OSError as error:
             raise NoAnswerError(
                 f"“{path}” cannot be read, or copied to be looked into: {error.strerror}",
@@ -125,17 +126,16 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
             ) from error
 
     def described(self, path: Path, copied: CopiedFile, stop: Callable[[], bool]) -> StoredPackage:
-        """What a copy is that was hashed just now."""
         from lockwarden.core.archives.inspection import inspect_open_archive
 
-        facts, error = facts_of(lambda: inspect_open_archive(copied.file, limits=self.limits.archive, stop=stop))
+        metadata, error = facts_of(lambda: inspect_open_archive(copied.file, limits=self.limits.archive, stop=stop))
         return StoredPackage(
-            zh=zh_of_digest(copied.digest), size=copied.size, path=path, facts=facts, archive_error=error
+            zh=zh_of_digest(copied.digest), size=copied.size, path=path, facts=metadata, archive_error=error
         )
 
 
 def facts_of(inspect: Callable[[], ArchiveFacts]) -> tuple[ArchiveFacts | None, ArchiveError | None]:
-    """What an archive is, or why nothing can be said of it."""
+    """Run `inspect` and return either its result or its error."""
     try:
         return inspect(), None
     except ArchiveError as error:

@@ -1,4 +1,4 @@
-"""What lies in the folder of a package store: how much of what, and how it is removed. Everything here blocks."""
+"""Measure and clear the cache. These functions block."""
 
 from __future__ import annotations
 
@@ -14,35 +14,34 @@ from lockwarden.core.cache.releases import release_files
 
 
 class Kept(Struct, frozen=True, kw_only=True):
-    """Files of one sort."""
+    """Disk usage of one kind of cache entry."""
 
     files: int
     size: int
-    """Bytes of all of them together."""
+    """Total size in bytes."""
 
 
 def kept_packages(folder: Path) -> Kept:
-    """The packages in a store's folder, also those that are arriving."""
+    """Measure the cached packages, including partial downloads."""
     return _counted(package_files(folder / PACKAGES))
 
 
 def kept_facts(folder: Path) -> Kept:
-    """The facts in a store's folder; whether they are sound is seen when they are used."""
+    """Measure the package metadata files without validating them."""
     return _counted(fact_files(folder / FACTS))
 
 
 def kept_releases(folder: Path) -> Kept:
-    """What is known of releases in a store's folder, a file for each provider."""
     return _counted(release_files(folder / RELEASES))
 
 
 def clear_packages(folder: Path) -> None:
-    """Remove all packages; what is known of them stays. What cannot be removed stays, too."""
+    """Delete cached packages but not their metadata, ignoring errors."""
     _remove(package_files(folder / PACKAGES))
 
 
 def clear_facts(folder: Path) -> None:
-    """Remove all that is known of packages and of releases. What cannot be removed stays."""
+    """Delete package metadata and release records, ignoring errors."""
     _remove((*fact_files(folder / FACTS), *release_files(folder / RELEASES)))
 
 

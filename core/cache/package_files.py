@@ -1,6 +1,6 @@
-"""The files of a package store: one arrives, is hashed meanwhile, and gets the digest of its bytes as its name.
+"""File operations for the content-addressed package store.
 
-Everything here blocks and runs in threads. A file appears under its name in one step and is never changed afterwards.
+These functions block and run in threads. Files are named after their SHA-256, appear atomically and never change.
 """
 
 from __future__ import annotations
@@ -24,28 +24,26 @@ from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.late_patterns import LatePattern
 
 READ_SIZE: Final = 1024 * 1024
-"""Bytes that are read at a time."""
 PACKAGES: Final = "packages"
 FACTS: Final = "facts"
 RELEASES: Final = "releases"
-"""The folders below the cache's own."""
+"""Subdirectories of the cache."""
 ARRIVING: Final = ".part"
-"""How the name of an unfinished file ends, of a package or of a fact."""
 _STORED: Final = LatePattern(r"[0-9a-f]{64}\.zip\Z")
 _OTHERS_WRITE: Final = 0o022
 _ORPHAN_AGE: Final = 3600.0
-"""Seconds without a write after which an unfinished file belongs to a process that is gone."""
+"""Seconds without a write after which a partial file is considered abandoned."""
 
 
 def put_in_place(path: Path, data: bytes) -> None:
-    """Give a file of the cache its content in one step. Raises OSError, and then nothing of it is left.
+    """Write a cache file atomically. Raises OSError and leaves no partial file.
 
-    It is not put on the disk at once: what a crash loses is computed again.
+    There is no fsync, because anything lost in a crash is recomputed.
     """
     file, name = tempfile.mkstemp(suffix=ARRIVING, dir=path.parent)
     try:
-        with os.fdopen(file, "wb") as opened:
-            opened.write(data)
+        with os.fdopen(file, "wb") as stream:
+            stream.write(data)
         Path(name).replace(path)
     except OSError:
         Path(name).unlink(missing_ok=True)
@@ -53,7 +51,7 @@ def put_in_place(path: Path, data: bytes) -> None:
 
 
 class ArrivingFile:
-    """A package on its way: bytes go to a temporary file and into its SHA-256 at once. Close it in every case."""
+    """A temporary file that is hashed as it is written. The caller must close it."""
 
     def __init__(self, folder: Path) -> None:
         file, name = tempfile.mkstemp(suffix=ARRIVING, dir=folder)
@@ -71,13 +69,12 @@ class ArrivingFile:
 
     @property
     def digest(self) -> bytes:
-        """The SHA-256 digest of what came so far."""
         return self._digest.digest()
 
     def keep(self) -> Path:
-        """Give the file its final name, which is returned. Raises OSError.
+        """Move the file to its final path and return that path. Raises OSError.
 
-        It is not waited for until the disk has it: what a crash leaves behind is found out when it is hashed again.
+        There is no fsync, because rehashing detects a file damaged by a crash.
         """
         target = stored_path(self._folder, self.digest.hex())
         if self._path is None:
@@ -87,13 +84,13 @@ class ArrivingFile:
         return target
 
     def inspect(self, limits: ArchiveLimits, stop: Callable[[], bool]) -> ArchiveFacts:
-        """What the bytes are as an archive, also where another process has removed the file meanwhile."""
+        """Inspect the archive. This works even if another process has deleted the file."""
         from lockwarden.core.archives.inspection import inspect_open_archive
 
         return inspect_open_archive(self._file, limits=limits, stop=stop)
 
     def close(self) -> None:
-        """Let go of the file; without `keep` it is removed."""
+        """Close the file, and delete it unless it was committed."""
         os.close(self._file)
         if self._path is not None:
             self._path.unlink(missing_ok=True)
@@ -101,14 +98,14 @@ class ArrivingFile:
 
 
 class CopiedFile:
-    """A package that lies on disk, read once: into a file without a name, and into its SHA-256 at the same time.
+    """An anonymous copy of a package, hashed while it was copied.
 
-    So what is looked into is what was hashed, also where somebody else writes to the file meanwhile.
+    This guarantees that the inspected bytes are the hashed bytes, even if the original changes.
     """
 
     def __init__(self, file: int, size: int, digest: bytes) -> None:
         self.file = file
-        """To read from; for nobody else."""
+        """The copy's private file descriptor."""
         self.size = size
         self.digest = digest
 
@@ -120,7 +117,7 @@ class CopiedFile:
 
 
 class OpenFile:
-    """A package that lies on disk, opened once. Others may write to it as long as it is not `private`."""
+    """An open package file. Other users may be able to modify it unless it is `private`."""
 
     def __init__(self, path: Path, *, follow: bool) -> None:
         self.file = open_to_read(path, follow=follow)
@@ -133,34 +130,33 @@ class OpenFile:
 
     @property
     def private(self) -> bool:
-        """Whether it is a plain file of this user with one name, that nobody else may write to."""
+        """Whether the file passes `is_private`."""
         return is_private(os.fstat(self.file))
 
     @property
     def regular(self) -> bool:
-        """Whether it is a file rather than a folder or a device."""
         return stat.S_ISREG(os.fstat(self.file).st_mode)
 
     def copied(self, folder: Path, limit: int | None, stop: Callable[[], bool]) -> CopiedFile:
-        """A copy in `folder`, which has no name.
+        """Make an anonymous copy in `directory`.
 
-        Raises OSError, and ArchiveError when it is no plain file, has more than `limit` bytes, changes meanwhile, or
-        `stop` says so.
+        Raises OSError, or ArchiveError if the file is not regular, exceeds `limit` or changes, or if `stop` returns
+        true.
         """
-        most = sys.maxsize if limit is None else limit
+        max_size = sys.maxsize if limit is None else limit
         before = os.fstat(self.file)
         if not stat.S_ISREG(before.st_mode):
             raise ArchiveError("it is not a regular file", code=ArchiveFault.NOT_A_FILE)
-        if before.st_size > most:
-            raise ArchiveError(f"the package is larger than the limit of {most} bytes", code=ArchiveFault.TOO_LARGE)
+        if before.st_size > max_size:
+            raise ArchiveError(f"the package is larger than the limit of {max_size} bytes", code=ArchiveFault.TOO_LARGE)
         with tempfile.TemporaryFile(dir=folder) as copy:
             digest = hashlib.sha256()
             size = 0
             while data := os.pread(self.file, READ_SIZE, size):
                 size += len(data)
-                if size > most:
+                if size > max_size:
                     raise ArchiveError(
-                        f"the package is larger than the limit of {most} bytes", code=ArchiveFault.TOO_LARGE
+                        f"the package is larger than the limit of {max_size} bytes", code=ArchiveFault.TOO_LARGE
                     )
                 digest.update(data)
                 copy.write(data)
@@ -174,29 +170,28 @@ class OpenFile:
             return CopiedFile(os.dup(copy.fileno()), size, digest.digest())
 
     def touch(self, now: float) -> None:
-        """Note that the file was used, in seconds since 1970."""
+        """Record the Unix time of last use, for eviction."""
         with contextlib.suppress(OSError):
             os.utime(self.file, (now, now))
 
 
 def unchanged(status: os.stat_result) -> tuple[int, ...]:
-    """What stays the same of a file while nobody writes to it; the last of these can be set by nobody."""
+    """Return the stat fields that change when a file is modified. Users cannot set the ctime."""
     return status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
 
 
 def is_private(status: os.stat_result) -> bool:
-    """Whether a plain file is this user's, has one name, and cannot be written to by anybody else."""
-    mine = stat.S_ISREG(status.st_mode) and status.st_uid == os.geteuid() and status.st_nlink == 1
-    return mine and not status.st_mode & _OTHERS_WRITE
+    """Check for a regular file that this user owns, with one hard link and no group or world write access."""
+    is_owned = stat.S_ISREG(status.st_mode) and status.st_uid == os.geteuid() and status.st_nlink == 1
+    return is_owned and not status.st_mode & _OTHERS_WRITE
 
 
 def stored_path(folder: Path, hexadecimal: str) -> Path:
-    """Where the package with this SHA-256 lies, or would lie."""
     return folder / f"{hexadecimal}.zip"
 
 
 def package_files(folder: Path) -> tuple[Path, ...]:
-    """The files of packages, also of those that are arriving; none where there is no such folder."""
+    """List complete and partial package files. A missing directory is treated as empty."""
     try:
         return tuple(path for path in folder.iterdir() if _STORED.match(path.name) or path.suffix == ARRIVING)
     except OSError:
@@ -204,9 +199,9 @@ def package_files(folder: Path) -> tuple[Path, ...]:
 
 
 def make_private(folder: Path) -> None:
-    """Make the folder and what leads to it, for this user alone. Raises OSError, also for a link in a working tree.
+    """Create a directory that only this user can access. Raises OSError, also for a symlink in a working tree.
 
-    A cache may lie in a checkout, so that a job can keep it; then a change could have its folder lead anywhere.
+    CI jobs may put the cache inside the checkout, where a pull request could redirect it with a symlink.
     """
     if (link := link_on_the_way(folder / PACKAGES)) is not None:
         raise OSError(errno.ELOOP, "a folder of the working tree is a symbolic link", str(link))
@@ -220,7 +215,7 @@ def make_private(folder: Path) -> None:
 
 
 def remove_orphans(folder: Path, now: float) -> None:
-    """Remove unfinished files that nobody has written to for an hour."""
+    """Delete partial files that have not been modified for an hour."""
     for path in folder.glob(f"*{ARRIVING}"):
         with contextlib.suppress(OSError):
             if path.lstat().st_mtime < now - _ORPHAN_AGE:
@@ -228,18 +223,18 @@ def remove_orphans(folder: Path, now: float) -> None:
 
 
 def evict(folder: Path, limit: int, spared: Path) -> None:
-    """Remove the packages that were not used for longest until the rest has at most `limit` bytes.
+    """Delete the least recently used packages, except `protected_path`, until at most `limit` bytes remain.
 
-    `spared` stays. Other processes may do the same at the same time.
+    Safe to run from several processes at once.
     """
-    found: list[tuple[float, int, Path]] = []
+    entries: list[tuple[float, int, Path]] = []
     for path in folder.iterdir():
         with contextlib.suppress(OSError):
             if _STORED.match(path.name):
                 status = path.lstat()
-                found.append((status.st_mtime, status.st_size, path))
-    total = sum(size for _, size, _ in found)
-    for _, size, path in sorted(found):
+                entries.append((status.st_mtime, status.st_size, path))
+    total = sum(size for _, size, _ in entries)
+    for _, size, path in sorted(entries):
         if total <= limit:
             return
         if path != spared:

@@ -1,7 +1,7 @@
-"""The package store: packages by content, hashed while they arrive and looked into once they are there.
+"""The content-addressed package store.
 
-It never trusts its own files: packages are hashed again when they are looked at, and facts have to be sealed by the
-user's own key. It holds bytes and what they are, not who vouches for them or who gives them out.
+The store does not trust its own files: packages are rehashed before use, and metadata is authenticated with the user's
+key. An entry does not prove that a package is signed or that a source still serves it.
 """
 
 from __future__ import annotations
@@ -38,13 +38,11 @@ from lockwarden.core.values.hints import Action, Hint
 
 _T = TypeVar("_T")
 _REMOVALS: Final = 100
-"""Attempts to remove a folder while others may write into it."""
 _PAUSE: Final = 0.02
-"""Seconds between two tries to remove a temporary folder."""
 
 
 def _remove_folder(folder: Path) -> None:
-    """Remove a temporary folder, in which a thread may be ending its last write to a file."""
+    """Delete a temporary directory, retrying because a thread may still be finishing a write."""
     for _ in range(_REMOVALS):
         shutil.rmtree(folder, ignore_errors=True)
         if not folder.exists():
@@ -57,9 +55,9 @@ def _anything(_: Hash) -> bool:
 
 
 class PackageStore:
-    """Packages in a folder of the user's cache, or in a temporary folder that goes away with the store.
+    """Stores packages in the user's cache, or in a temporary directory that is deleted on exit.
 
-    Use it in `async with`. Several stores, also of several processes, may share a folder.
+    Use as an async context manager. Several stores and processes may share a directory.
     """
 
     def __init__(
@@ -70,7 +68,7 @@ class PackageStore:
         key: UserKey | None = None,
         limits: StoreLimits | None = None,
     ) -> None:
-        """Without a folder nothing outlives the store, and without a key no facts do. `now`: seconds since 1970."""
+        """Nothing persists without a `directory`, and no metadata without a `key`. `now` returns the Unix time."""
         self._folder = folder
         self._key = key
         self._limits = limits or StoreLimits()
@@ -81,22 +79,22 @@ class PackageStore:
         self._giver = ""
         self._given: set[tuple[str, Hash]] = set()
         self._learned: dict[Hash, KnownPackage] = {}
-        """What others said of packages that are not here."""
+        """Results computed by workers for packages that are not stored here."""
         self._inspections = asyncio.Semaphore(os.cpu_count() or 1)
 
     def of_giver(self, giver: str) -> Self:
-        """The same open store as it is for one place that gives packages out: `find` knows what came from there alone.
+        """Return a view of this open store whose `find` sees only packages from one source.
 
-        What one source was seen to give says nothing about what another one gives.
+        A download from one source is no evidence of what another serves.
         """
-        other = copy(self)
-        other._giver = giver
-        return other
+        view = copy(self)
+        view._giver = giver
+        return view
 
     async def __aenter__(self) -> Self:
-        """Make the folder. Raises InputError when that cannot be done."""
+        """Create the directory. Raises InputError on failure."""
         if self._folder is None:
-            # At once: a cancellation while a thread did it would leave the folder behind.
+            # Open synchronously: cancellation during a threaded open would leak the directory.
             self._open()
         else:
             await asyncio.to_thread(self._open)
@@ -105,7 +103,7 @@ class PackageStore:
     async def __aexit__(self, *_: object) -> None:
         self._packages = self._facts = None
         if self._temporary is not None:
-            # At once: whoever leaves may be cancelled again while waiting for a thread.
+            # Delete synchronously: the caller could be cancelled again while awaiting a thread.
             _remove_folder(self._temporary)
 
     def _open(self) -> None:
@@ -116,10 +114,10 @@ class PackageStore:
             make_private(packages)
             remove_orphans(packages, self._now())
             if self._folder is not None and self._key is not None:
-                facts = self._folder / FACTS
-                make_private(facts)
-                remove_orphans(facts, self._now())
-                self._facts = KnownFacts(facts, self._key, self._limits.archive)
+                metadata_directory = self._folder / FACTS
+                make_private(metadata_directory)
+                remove_orphans(metadata_directory, self._now())
+                self._facts = KnownFacts(metadata_directory, self._key, self._limits.archive)
         except OSError as error:
             raise InputError(
                 f"the package store in “{self._folder}” cannot be used: {error.strerror}",
@@ -131,9 +129,9 @@ class PackageStore:
         self._packages = packages
 
     def arrival(self, *, promised: Callable[[Hash], bool] = _anything) -> Arrival[StoredPackage]:
-        """A place for one package, which may come in several attempts. Use it in `with`.
+        """Return a context manager that receives one package, possibly over several attempts.
 
-        It is kept for later only where its `zh` is `promised`; what it is, is known in any case.
+        The package is always inspected, but it is stored only if `promised` accepts its `zh`.
         """
         return Arrival(
             limit=self._limits.package,
@@ -142,45 +140,42 @@ class PackageStore:
         )
 
     async def find(self, zh: Hash) -> KnownPackage | None:
-        """What the bytes with this `zh` are, without fetching them; None when that is not known.
+        """Look up a package by `zh` without downloading it.
 
-        Facts that were sealed here are enough; else the package is hashed anew where it is there. A file whose bytes
-        do not match its name, or that others could write to, is removed and counts as absent. It says nothing about
-        what any source gives out; in the store of a giver, only what came from there is known.
+        Use cached metadata if possible, and otherwise rehash the stored file. A file that does not match its name or is
+        writable by others is deleted. A hit does not prove that any source serves the package now.
         """
         if zh.scheme != ZH or not zh.usable:
             return None
-        if self._facts is not None and (known := await asyncio.to_thread(self._facts.find, zh)) is not None:
-            return known.as_given_by(self._giver)
+        if self._facts is not None and (cached := await asyncio.to_thread(self._facts.find, zh)) is not None:
+            return cached.as_given_by(self._giver)
         if self._giver and (self._giver, zh) not in self._given:
             return None
-        if (learned := self._learned.get(zh)) is not None:
-            return learned
+        if (remote_result := self._learned.get(zh)) is not None:
+            return remote_result
         async with self._inspections:
             stored = await stoppable(lambda stop: self._files.verified(zh, stop))
         return None if stored is None else await self._recorded(stored)
 
     async def with_h1(self, wanted: frozenset[Hash]) -> dict[Hash, tuple[Hash, ...]]:
-        """The `zh` of every package that is known to have one of some `h1`, kept or not."""
+        """Map each `h1` to the `zh` of the packages known to have it, including evicted ones."""
         return {} if self._facts is None else await asyncio.to_thread(self._facts.with_h1, wanted)
 
     async def unpack(
         self, zh: Hash, folder: Path, *, kind: str = "zip", alike: Callable[[int], bool] = lambda _: True
     ) -> int | None:
-        """Unpack the package with this `zh` into a folder; how many files it has, or None when it is not here.
+        """Rehash and unpack a stored package. Return its file count, or None if it is unavailable.
 
-        Its `kind` is the clients' word for it, and empty where its first bytes tell.
-
-        It is hashed again, and what is unpacked is what was hashed; `alike` may look at the open file before. Raises
-        ArchiveError as unpacking does, also when it is not `alike`; then the folder may hold a part of it.
+        `kind` is Terraform's name for the archive format, or empty to detect it. Raises ArchiveError if
+        `matches_digest` rejects the open file or unpacking fails, which may leave partial output.
         """
         async with self._inspections:
             return await stoppable(lambda stop: self._files.unpacked(zh, folder, kind, alike, stop))
 
     async def read(self, zh: Hash, look: Callable[[int, Callable[[], bool]], _T]) -> _T | None:
-        """What `look` makes of the package with this `zh`; None when it is not here, or is not what its name says.
+        """Apply `reader` to a stored package. Return None if the package is missing or does not match `zh`.
 
-        It gets an open file, which was hashed just now, and what tells it to stop. What it raises is raised here.
+        `reader` receives the descriptor of a verified copy and a cancellation check. Its errors propagate.
         """
         if zh.scheme != ZH or not zh.usable:
             return None
@@ -188,27 +183,25 @@ class PackageStore:
             return await stoppable(lambda stop: self._files.looked_at(zh, look, stop))
 
     async def adopt(self, path: Path) -> StoredPackage:
-        """Hash a package that lies on disk and look into it; it is not stored, and a link is followed.
+        """Hash and inspect a private copy of a local package without storing it. Symlinks are followed.
 
-        It is read once, into a private copy, since others may write to it. Raises NoAnswerError when it cannot be read
-        or copied, BadAnswerError when it is too large or changes meanwhile.
+        Raises NoAnswerError if it cannot be read or copied, and BadAnswerError if it is too large or changes.
         """
         async with self._inspections:
             return await stoppable(lambda stop: self._files.adopted(path, stop))
 
     async def learn(self, package: KnownPackage, *, promised: bool, lasting: bool) -> None:
-        """Take in what somebody else has computed just now of a package whose bytes are not here.
+        """Record a worker's result for a package that is not stored here.
 
-        `find` knows it for as long as the store is open, where it was `promised` as it would know the bytes; later
-        stores do where it is `lasting`.
+        If `promised`, `find` returns it while this store is open. With `persist`, later runs see it too.
         """
-        known = await self._recorded(package, lasting=lasting)
+        recorded = await self._recorded(package, lasting=lasting)
         if promised:
-            self._learned[package.zh] = known
+            self._learned[package.zh] = recorded
 
     async def _recorded(self, package: KnownPackage, *, lasting: bool = True) -> KnownPackage:
-        """What is known of a package from now on, also without its bytes."""
-        known = KnownPackage(
+        """Timestamp a result and add it to the metadata cache."""
+        recorded = KnownPackage(
             zh=package.zh,
             size=package.size,
             facts=package.facts,
@@ -218,23 +211,23 @@ class PackageStore:
         if self._giver:
             self._given.add((self._giver, package.zh))
         if lasting and self._facts is not None:
-            await asyncio.to_thread(self._facts.add, known, self._giver)
-        return known
+            await asyncio.to_thread(self._facts.add, recorded, self._giver)
+        return recorded
 
     async def keep(
         self, arriving: ArrivingFile, size: int, *, promised: Callable[[Hash], bool] = _anything
     ) -> StoredPackage:
-        """Take a package that has arrived whole; looked into by as many threads as there are cores."""
+        """Store and inspect a complete download. At most one inspection runs per CPU."""
         zh = zh_of_digest(arriving.digest)
         path = stored_path(self._opened, zh.value)
         if promised(zh):
             await on_disk(arriving.keep)
             await on_disk(evict, self._opened, self._limits.total, path)
         async with self._inspections:
-            facts, archive_error = await stoppable(
+            metadata, archive_error = await stoppable(
                 lambda stop: facts_of(lambda: arriving.inspect(self._limits.archive, stop))
             )
-        stored = StoredPackage(zh=zh, size=size, path=path, facts=facts, archive_error=archive_error)
+        stored = StoredPackage(zh=zh, size=size, path=path, facts=metadata, archive_error=archive_error)
         await self._recorded(stored)
         return stored
 

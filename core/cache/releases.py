@@ -1,7 +1,7 @@
-"""What origin registries vouched for when they were asked about releases: by which hashes later runs know a version.
+"""Cache of the hashes that origin registries published for each release.
 
-It outlives the run, and is sealed with the user's key as all facts are: what is damaged, forged or another user's
-counts as absent. It says what a registry had on a day, never what it has now: it speaks against hashes, never for one.
+Entries are authenticated with the user's key, and corrupt, forged or foreign ones are ignored. They record what a
+registry published in the past, so they can discredit a hash but never confirm one.
 """
 
 from __future__ import annotations
@@ -28,74 +28,73 @@ from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.versions import Version
 
 RULES: Final = 1
-"""Counted up with every change of what is written."""
+"""Increment whenever the stored format changes."""
 MAX_SIZE: Final = 256 * 1024
-"""Bytes of what is kept of one provider."""
+"""Maximum bytes per provider."""
 MAX_RELEASES: Final = 50
-"""Releases that are kept of one provider; those that were seen first go first."""
+"""Maximum releases per provider. The oldest entries are evicted first."""
 MAX_STATES: Final = 3
-"""States of one release that are kept beside the last one."""
+"""Maximum earlier states per release."""
 _ARCHIVE: Final = f"{ZH}:"
 _NAME: Final = LatePattern(r"[0-9a-f]{64}\Z")
-"""How the files are called: by the digest of a provider's address."""
+"""Files are named after the SHA-256 of the provider address."""
 
 
 class KnownRelease(Struct, frozen=True, kw_only=True):
-    """The hashes of packages that an origin registry vouched for as one release's."""
+    """The package hashes that an origin registry published for one release."""
 
     version: Version
     hashes: frozenset[Hash]
     on: datetime
-    """When it was first seen with just these."""
+    """When this exact set of hashes was first seen."""
     signers: frozenset[str] = frozenset()
-    """Fingerprints of the keys that had signed its list then; none where nobody had, or that was not kept."""
+    """Fingerprints of the keys that signed the checksums. Empty if unsigned or not recorded."""
 
 
 class _WrittenState(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     hashes: tuple[str, ...]
     on: int
-    """Seconds since 1970."""
+    """Unix time."""
     signers: tuple[str, ...] = ()
 
 
 class _Written(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     hashes: tuple[str, ...]
     on: int
-    """Seconds since 1970."""
+    """Unix time."""
     signers: tuple[str, ...] = ()
     before: tuple[_WrittenState, ...] = ()
-    """What it was before other packages came in the place of some, the latest last."""
+    """States from before packages were replaced, oldest first."""
 
 
 _READER: Final = msgspec.json.Decoder(dict[str, _Written])
-"""Made here, by one thread, as that of packages' facts is."""
+"""Created at import time: msgspec crashes if two threads decode a type for the first time at once."""
 
 
 class KnownReleases:
-    """The releases in a folder of the user's cache. Everything here blocks; several processes share.
+    """Release records, shared between processes. Methods block.
 
-    What is kept of a provider is written in one step; of two processes that do so at once, one is not remembered.
+    Each provider's file is replaced atomically, so one of two concurrent updates is lost.
     """
 
     def __init__(self, folder: Path, key: UserKey) -> None:
-        """`folder` need not exist."""
+        """`directory` need not exist."""
         self._folder = folder
         self._key = key
 
     def of(self, address: ProviderAddress) -> tuple[KnownRelease, ...]:
-        """What is known of the releases of a provider."""
-        found = []
-        for version, written in self._read(address).items():
+        releases = []
+        for version, record in self._read(address).items():
             with contextlib.suppress(InvalidVersionError, ValueError, OverflowError, OSError):
-                found.append(_known(Version.parse(version), written))
-        return tuple(found)
+                releases.append(_known(Version.parse(version), record))
+        return tuple(releases)
 
     def states(self, address: ProviderAddress, version: Version) -> tuple[KnownRelease, ...]:
-        """All that is known of one release, the earliest first: more than one where it was made anew meanwhile."""
-        written = self._read(address).get(str(version))
-        if written is None:
+        """Return a release's recorded states, oldest first. There are several if it was republished."""
+        record = self._read(address).get(str(version))
+        if record is None:
             return ()
-        states: tuple[_Written | _WrittenState, ...] = (*written.before, written)
+        states: tuple[_Written | _WrittenState, ...] = (*record.before, record)
         try:
             return tuple(_known(version, state) for state in states)
         except (ValueError, OverflowError, OSError):
@@ -110,15 +109,17 @@ class KnownReleases:
         now: float,
         signers: Iterable[str] = (),
     ) -> None:
-        """Remember a release, `now` in seconds since 1970; where it cannot be kept, it is not remembered."""
-        known, texts = self._read(address), tuple(sorted(hash_.text for hash_ in hashes))
-        earlier = known.pop(str(version), None)
-        # A run that downloaded less than an earlier one knows no less.
-        if not texts or (earlier is not None and set(texts) <= set(earlier.hashes)):
+        """Record a release at Unix time `now`. Write errors are ignored."""
+        records, hash_texts = self._read(address), tuple(sorted(hash_.text for hash_ in hashes))
+        previous = records.pop(str(version), None)
+        # A run that downloaded fewer packages must not discard recorded hashes.
+        if not hash_texts or (previous is not None and set(hash_texts) <= set(previous.hashes)):
             return
-        kept = [*known.items()][-(MAX_RELEASES - 1) :]
-        release = _Written(hashes=texts, on=int(now), signers=tuple(sorted(signers)), before=_before(earlier, texts))
-        content = msgspec.json.encode({**dict(kept), str(version): release})
+        retained = [*records.items()][-(MAX_RELEASES - 1) :]
+        release = _Written(
+            hashes=hash_texts, on=int(now), signers=tuple(sorted(signers)), before=_before(previous, hash_texts)
+        )
+        content = msgspec.json.encode({**dict(retained), str(version): release})
         sealed = self._key.seal(_purpose(address), content)
         if len(sealed) > MAX_SIZE:
             return
@@ -126,16 +127,16 @@ class KnownReleases:
             make_private(self._folder)
             file, name = tempfile.mkstemp(suffix=ARRIVING, dir=self._folder)
             try:
-                with os.fdopen(file, "wb") as opened:
-                    opened.write(sealed)
+                with os.fdopen(file, "wb") as stream:
+                    stream.write(sealed)
                 Path(name).replace(self._path(address))
             except OSError:
                 Path(name).unlink(missing_ok=True)
 
     def _read(self, address: ProviderAddress) -> dict[str, _Written]:
         try:
-            with os.fdopen(open_to_read(self._path(address), follow=False), "rb") as opened:
-                sealed = opened.read(MAX_SIZE + 1)
+            with os.fdopen(open_to_read(self._path(address), follow=False), "rb") as stream:
+                sealed = stream.read(MAX_SIZE + 1)
         except OSError:
             return {}
         content = self._key.opened(_purpose(address), sealed)
@@ -160,7 +161,7 @@ def _known(version: Version, written: _Written | _WrittenState) -> KnownRelease:
 
 
 def _before(earlier: _Written | None, texts: Iterable[str]) -> tuple[_WrittenState, ...]:
-    """The states before this one. One that only had other packages looked at is none: its archives are all there."""
+    """Return the earlier states. The previous record becomes one only if one of its `zh` hashes disappeared."""
     if earlier is None:
         return ()
     archives = {hash_ for hash_ in earlier.hashes if hash_.startswith(_ARCHIVE)}
@@ -171,7 +172,7 @@ def _before(earlier: _Written | None, texts: Iterable[str]) -> tuple[_WrittenSta
 
 
 def release_files(folder: Path) -> tuple[Path, ...]:
-    """The files that hold releases, or look as if they did, also unfinished ones; none without such a folder."""
+    """List complete and partial entries by file name. A missing directory is treated as empty."""
     try:
         return tuple(path for path in folder.iterdir() if _NAME.match(path.name) or path.suffix == ARRIVING)
     except OSError:
@@ -179,5 +180,5 @@ def release_files(folder: Path) -> tuple[Path, ...]:
 
 
 def _purpose(address: ProviderAddress) -> str:
-    """The seal holds for one provider only, so that a file in another's place says nothing."""
+    """Bind the record to one provider, so that files cannot be swapped."""
     return f"known releases of {address}, rules {RULES}"

@@ -1,7 +1,7 @@
-"""Hashes the content of a package that is a folder: an unpacked mirror, a plugin cache, `.terraform/providers`.
+"""Hash an unpacked package in a filesystem mirror, a plugin cache or `.terraform/providers`.
 
-The rules are those of Go's dirhash over a folder: paths relative to it, folders not listed, a link to a file listed
-under its own name with the content of its target. Only an `h1` can be had; a folder has no `zh`.
+As in Go's dirhash, paths are relative, directories are not listed, and a symlink to a file is listed under its own name
+with the target's content. A directory has an `h1` but no `zh`.
 """
 
 from __future__ import annotations
@@ -28,21 +28,21 @@ _MIB: Final = 1024 * 1024
 
 
 class FolderLimits(Struct, frozen=True, kw_only=True):
-    """How much one folder may ask for."""
+    """Resource limits for hashing one directory."""
 
     entries: int = 100_000
-    """Files and folders together."""
+    """Maximum number of files and directories."""
     size: int = 8 * 1024 * 1024 * 1024
-    """Bytes of all files together."""
+    """Total file size in bytes."""
 
 
 class FolderFacts(Struct, frozen=True, kw_only=True):
-    """What one folder held while it was read. It can change afterwards, unlike the bytes of an archive."""
+    """A snapshot of a directory, which may have changed since it was read."""
 
     h1: Hash
     files: int
     size: int
-    """Bytes of all files together."""
+    """Total file size in bytes."""
     executables: tuple[str, ...]
     """The files at the root whose names start with `terraform-provider-`, sorted."""
 
@@ -50,13 +50,12 @@ class FolderFacts(Struct, frozen=True, kw_only=True):
 def inspect_folder(
     path: Path, *, limits: FolderLimits | None = None, stop: Callable[[], bool] = lambda: False
 ) -> FolderFacts:
-    """Hash the folder at `path`, which may itself be a link. Blocks: call it in a thread.
+    """Hash the directory at `path`, which may be a symlink. This blocks, so call it in a thread.
 
-    Raises ArchiveError when it holds what the clients could not hash either (a link to a folder, a broken link, a line
-    feed in a name), anything but files, folders and links, more than the limits, or something unreadable; also when a
-    file changes while it is read, or when `stop` says so.
+    Raises ArchiveError for entries that Terraform cannot hash either (a symlink to a directory, a broken symlink, a
+    newline in a name), for special, unreadable or changing files, if a limit is exceeded, or if `stop` returns true.
     """
-    bounds = limits or FolderLimits()
+    effective_limits = limits or FolderLimits()
     try:
         root = os.fsencode(path.resolve(strict=True))
     except (OSError, RuntimeError) as error:
@@ -65,8 +64,8 @@ def inspect_folder(
         ) from error
     digests: list[tuple[bytes, bytes]] = []
     size = 0
-    for name in _file_names(root, bounds):
-        digest, length = _digest(root, name, bounds.size - size, stop)
+    for name in _file_names(root, effective_limits):
+        digest, length = _digest(root, name, effective_limits.size - size, stop)
         size += length
         digests.append((name, digest))
     return FolderFacts(h1=h1_of_members(digests), files=len(digests), size=size, executables=_executables(digests))
@@ -75,40 +74,40 @@ def inspect_folder(
 def digests_of_folder(
     path: Path, *, without: str, limits: FolderLimits | None = None
 ) -> tuple[tuple[bytes, bytes], ...]:
-    """Relative path and SHA-256 of every file, but for what is called `without` at any depth. It blocks.
+    """Return each file's relative path and SHA-256, skipping entries named `exclude` at any depth.
 
-    Raises ArchiveError like `inspect_folder`.
+    Blocks, and raises ArchiveError like `inspect_directory`.
     """
-    bounds = limits or FolderLimits()
+    effective_limits = limits or FolderLimits()
     root = os.fsencode(path)
     digests: list[tuple[bytes, bytes]] = []
     size = 0
-    for name in _file_names(root, bounds, without=without.encode()):
-        digest, length = _digest(root, name, bounds.size - size, lambda: False)
+    for name in _file_names(root, effective_limits, without=without.encode()):
+        digest, length = _digest(root, name, effective_limits.size - size, lambda: False)
         size += length
         digests.append((name, digest))
     return tuple(digests)
 
 
 def _file_names(root: bytes, bounds: FolderLimits, *, without: bytes = b"") -> Iterator[bytes]:
-    """The relative path of everything that is no folder, links included; folders are entered, links are not."""
-    waiting = [b""]
-    seen = 0
-    while waiting:
-        folder = waiting.pop()
+    """Yield the relative path of every non-directory entry, without following symlinks."""
+    pending = [b""]
+    entry_count = 0
+    while pending:
+        directory = pending.pop()
         try:
-            with os.scandir(os.path.join(root, folder)) as entries:  # noqa: PTH118 - names are bytes
+            with os.scandir(os.path.join(root, directory)) as entries:  # noqa: PTH118 - names are bytes
                 for entry in entries:
                     if entry.name == without:
                         continue
-                    seen += 1
-                    if seen > bounds.entries:
+                    entry_count += 1
+                    if entry_count > bounds.entries:
                         raise ArchiveError(
                             f"it holds more than {bounds.entries} entries", code=ArchiveFault.TOO_MANY_FILES
                         )
-                    name = folder + entry.name
+                    name = directory + entry.name
                     if entry.is_dir(follow_symlinks=False):
-                        waiting.append(name + b"/")
+                        pending.append(name + b"/")
                         continue
                     if b"\n" in name:
                         raise ArchiveError(
@@ -119,14 +118,14 @@ def _file_names(root: bytes, bounds: FolderLimits, *, without: bytes = b"") -> I
         except NotADirectoryError as error:
             raise ArchiveError(f"“{os.fsdecode(root)}” is not a folder", code=ArchiveFault.NOT_A_FOLDER) from error
         except OSError as error:
-            where = shown(folder) or "the folder"
-            raise ArchiveError(f"“{where}” cannot be read: {_reason(error)}", code=ArchiveFault.UNREADABLE) from error
+            location = shown(directory) or "the folder"
+            raise ArchiveError(
+                f"“{location}” cannot be read: {_reason(error)}", code=ArchiveFault.UNREADABLE
+            ) from error
 
 
 def _digest(root: bytes, name: bytes, allowance: int, stop: Callable[[], bool]) -> tuple[bytes, int]:
-    """Digest and length of one file's content, links followed, in one reading. Raises ArchiveError past `allowance`
-    bytes.
-    """
+    """Return a file's digest and size, following symlinks. Raises ArchiveError beyond `max_size` bytes."""
     path = root + b"/" + name
     try:
         file = open_to_read(path, follow=True)
@@ -137,11 +136,11 @@ def _digest(root: bytes, name: bytes, allowance: int, stop: Callable[[], bool]) 
         _check_kind(before.st_mode, path, name)
         digest = hashlib.sha256()
         length = 0
-        while piece := os.read(file, _READ):
-            length += len(piece)
+        while chunk := os.read(file, _READ):
+            length += len(chunk)
             if length > allowance:
                 raise ArchiveError("its files are larger than the limit together", code=ArchiveFault.TOO_LARGE)
-            digest.update(piece)
+            digest.update(chunk)
             if stop():
                 raise ArchiveError(
                     "it was not hashed to its end, because that was called off", code=ArchiveFault.STOPPED

@@ -1,7 +1,7 @@
-"""The user's own secret: tells what this user's runs have written from what came into a cache folder otherwise.
+"""The per-user HMAC key that authenticates cache entries.
 
-It lies outside the cache, so that a cache that was copied from elsewhere, or that others can write to, proves nothing.
-Who can read the key is this user anyway: it protects against other users and foreign files, not against oneself.
+The key is stored outside the cache, so a copied or world-writable cache is not trusted. It protects against other users
+and foreign files, but not against code running as this user.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.system.symlinks import link_on_the_way
 
 KEY_FILE: Final = "cache.key"
-"""What the file is called in the folder of the user's state."""
+"""File name in the user's state directory."""
 _SIZE: Final = 32
 _TAG_SIZE: Final = hashlib.sha256().digest_size
 _GROUP_AND_OTHERS: Final = 0o077
 
 
 class UserKey(Struct, frozen=True):
-    """A key that seals what is written and opens it again."""
+    """Adds and verifies authentication tags."""
 
     _secret: bytes
 
@@ -38,10 +38,10 @@ class UserKey(Struct, frozen=True):
 
     @classmethod
     def at(cls, path: Path) -> Self | None:
-        """The key in the file `path`, which is made where there is none.
+        """Load the key at `path`, creating it if needed.
 
-        None where no key can be kept there, where the file belongs to somebody else or could be read by others, or
-        where a folder of a working tree on the way is a link; then nothing that a cache says is believed.
+        Return None if it cannot be stored, belongs to another user, is accessible to others, or is reached through a
+        symlink in a working tree. Cached metadata must then be ignored.
         """
         if link_on_the_way(path) is not None:
             return None
@@ -55,11 +55,11 @@ class UserKey(Struct, frozen=True):
         return None if secret is None or len(secret) != _SIZE else cls(secret)
 
     def seal(self, purpose: str, content: bytes) -> bytes:
-        """The content with a tag before it that only this key can make, for this purpose only."""
+        """Prefix `content` with an HMAC tag bound to `purpose`."""
         return self._tag(purpose, content) + content
 
     def opened(self, purpose: str, sealed: bytes) -> bytes | None:
-        """The content that was sealed with this key for this purpose; None for anything else."""
+        """Verify the tag and return the content, or None if the tag is invalid."""
         tag, content = sealed[:_TAG_SIZE], sealed[_TAG_SIZE:]
         return content if hmac.compare_digest(tag, self._tag(purpose, content)) else None
 
@@ -68,24 +68,24 @@ class UserKey(Struct, frozen=True):
 
 
 def _read(path: Path) -> bytes | None:
-    """The bytes of the file, or None where there is no file; empty where it must not be used."""
+    """Return the key, None if the file is missing, or empty bytes if it is unsafe to use."""
     try:
         file = open_to_read(path, follow=False)
     except FileNotFoundError:
         return None
-    with os.fdopen(file, "rb") as opened:
+    with os.fdopen(file, "rb") as stream:
         status = os.fstat(file)
-        mine = status.st_uid == os.geteuid() and stat.S_ISREG(status.st_mode)
-        return opened.read(_SIZE + 1) if mine and not status.st_mode & _GROUP_AND_OTHERS else b""
+        is_owned = status.st_uid == os.geteuid() and stat.S_ISREG(status.st_mode)
+        return stream.read(_SIZE + 1) if is_owned and not status.st_mode & _GROUP_AND_OTHERS else b""
 
 
 def _make(path: Path) -> None:
-    """Write a new key in one step; where another process was faster, its key stays."""
+    """Create a key atomically, unless another process creates one first."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     file, name = tempfile.mkstemp(dir=path.parent)
     try:
-        with os.fdopen(file, "wb") as opened:
-            opened.write(secrets.token_bytes(_SIZE))
+        with os.fdopen(file, "wb") as stream:
+            stream.write(secrets.token_bytes(_SIZE))
         with contextlib.suppress(FileExistsError):
             os.link(name, path)
     finally:

@@ -1,1 +1,1 @@
-"""The one HTTP client and the rules it keeps."""
+"""The shared HTTP client and its security rules."""

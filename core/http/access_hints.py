@@ -1,4 +1,4 @@
-"""What helps where a registry's host refuses, or may only say that it does not have what was asked for."""
+"""Hints for registry responses that deny access or may hide a private provider."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ REFUSED_BY_A_PUBLIC_REGISTRY: Final = (
 
 
 def may_be_hidden(document: HttpDocument, host: Hostname) -> bool:
-    """Whether the answer that there is nothing can mean that nobody may see it who shows no credentials."""
+    """Check whether a "not found" response could be due to missing credentials."""
     return not document.credentials_sent and host.ascii not in DEFAULT_REGISTRIES
 
 
 def if_hidden(document: HttpDocument, host: Hostname, otherwise: str) -> str:
-    """What helps where the answer that there is nothing only hides it, as registries do to whoever may not see it."""
+    """Return a hint for "not found", which private registries also send to unauthorised users."""
     if host.ascii in DEFAULT_REGISTRIES:
         return otherwise
     if document.credentials_sent:
@@ -29,12 +29,11 @@ def if_hidden(document: HttpDocument, host: Hostname, otherwise: str) -> str:
 
 
 def if_refused(document: HttpDocument, host: Hostname) -> str:
-    """What helps against a 401 or 403."""
+    """Return a hint for a 401 or 403 response."""
     if document.credentials_sent:
         return f"renew the token for {host.display}, or check what it may read"
     return REFUSED_BY_A_PUBLIC_REGISTRY if host.ascii in DEFAULT_REGISTRIES else how_to_give_credentials(host)
 
 
 def how_to_give_credentials(host: Hostname) -> str:
-    """How a host comes to be shown credentials."""
     return f"add a credentials block for {host.display} to the CLI configuration, or set its TF_TOKEN_… variable"

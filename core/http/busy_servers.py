@@ -1,4 +1,4 @@
-"""What to do about a server that is overloaded or broken, or that limits how often it is asked."""
+"""Retry handling for server errors and rate limits."""
 
 from __future__ import annotations
 
@@ -24,29 +24,29 @@ _LIMITED: Final = Hint(
 async def busy_server(
     reply: HttpResponse, watch: Stopwatch, stage: Stage, secrets: frozenset[str], *, now: float
 ) -> Retry:
-    """To ask again, later if the server says when; `now` is in seconds since 1970. Its words never hold `secrets`.
+    """Build a retry that honours the server's requested delay. `now` is the Unix time.
 
-    The sentence names the host and no document: so it is the same one for all that wait for it, and told once.
+    `secrets` are redacted. The message names the host but not the document, so that it is reported only once.
     """
-    said, status = "", reply.response.status_code
+    server_message, status = "", reply.response.status_code
     with contextlib.suppress(TimeoutError):
         async with watch.running():
-            said = words_in(await some_body(reply, stage), secrets=secrets, status=status)
-    asked = pause_asked(reply.response.headers, now)
-    after = f" and asks to wait {asked:.0f} seconds" if asked else ""
+            server_message = words_in(await some_body(reply, stage), secrets=secrets, status=status)
+    delay = pause_asked(reply.response.headers, now)
+    delay_note = f" and asks to wait {delay:.0f} seconds" if delay else ""
     error = NoAnswerError(
-        f"{host_of(reply.url)} answered {status} {phrase(status)}".rstrip() + after + quoted(said),
+        f"{host_of(reply.url)} answered {status} {phrase(status)}".rstrip() + delay_note + quoted(server_message),
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
         hint=_LIMITED
         if limits_requests(status, reply.response.headers)
         else "the server is overloaded or broken; try later",
-    ).with_response(status=status, host=host_of(reply.url), server_message=said)
-    return Retry(error=error, after=None if asked is None else min(asked, LONGEST_WAIT))
+    ).with_response(status=status, host=host_of(reply.url), server_message=server_message)
+    return Retry(error=error, after=None if delay is None else min(delay, LONGEST_WAIT))
 
 
 def phrase(status: int) -> str:
-    """The usual words for a status, not the server's."""
+    """Return the standard reason phrase, rather than the one the server sent."""
     try:
         return HTTPStatus(status).phrase
     except ValueError:

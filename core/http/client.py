@@ -1,6 +1,6 @@
-"""The one HTTP client: limits, time, retries, redirects, credentials, and every failure as a typed error.
+"""The shared HTTP client, with limits, timeouts, retries, redirects, credentials and typed errors.
 
-It says what a server answered, not whether that is true.
+It does not verify the content of responses.
 """
 
 from __future__ import annotations
@@ -48,12 +48,12 @@ if TYPE_CHECKING:
     from lockwarden.core.values.secret import Secret
 
 _ISSUER_SECONDS: Final = 5.0
-"""For asking who issued a certificate that was refused, so that the error can say it."""
+"""Seconds allowed for looking up a rejected certificate's issuer for the error message."""
 _T = TypeVar("_T")
 
 
 class HttpClient:
-    """Asks servers over HTTPS. Open it with `async with`, once for a whole audit."""
+    """An HTTPS client. Open one per audit with `async with`."""
 
     def __init__(
         self,
@@ -68,11 +68,10 @@ class HttpClient:
         tape: Tape = LIVE,
         elsewhere: PackagesElsewhere | None = None,
     ) -> None:
-        """With `transport` nothing leaves the process. `sleep` waits seconds, `now` gives seconds since 1970.
+        """`transport` replaces the network, and `now` returns the Unix time.
 
-        `package_slots` replace the limit of the settings on the packages that are fetched from a host at once. `tape`
-        hears of every document that is asked for, or gives it in the servers' place. `elsewhere` fetches the packages
-        that need no credentials.
+        `package_slots` overrides the per-host download limit in `settings`. `interceptor` can record or replay
+        requests. `remote_fetcher` downloads the packages that need no credentials.
         """
         self.settings = settings
         self.tape = tape
@@ -90,7 +89,7 @@ class HttpClient:
         self._package_slots = package_slots or Slots(settings.packages_per_host)
 
     async def __aenter__(self) -> Self:
-        """Load the trusted certificates. Raises InputError when they, or a proxy variable, cannot be used."""
+        """Load the trusted certificates. Raises InputError if they or a proxy variable are invalid."""
         self._opened = await asyncio.to_thread(open_client, self.settings, self._transport)
         return self
 
@@ -100,28 +99,28 @@ class HttpClient:
             await client.aclose()
 
     def token_hosts(self, host: str) -> tuple[str, ...]:
-        """The hosts that have been sent the token for `host` so far, that one first; all in comparison form."""
+        """List the normalised hosts that have received the token for `host`, with `host` first."""
         return self._tokens.seen_by(host)
 
     @property
     def secrets_sent(self) -> frozenset[str]:
-        """What has been sent to be let in, to whomever: nothing is shown of any server's answer that repeats it.
+        """Credentials sent to any host so far, which must be redacted from every response.
 
-        Short ones are left out, which only the answer to their own request is held against.
+        Short secrets are excluded. They are redacted only from the response to their own request.
         """
         return frozenset(self._secrets)
 
     def with_package_retries(self, times: int) -> Self:
-        """The same open client, which asks `times` times more for a package; it is closed with this one."""
-        other = copy(self)
-        other.settings = replace(self.settings, package_retries=times)
-        return other
+        """Return a copy with a different download retry count. It shares this client's connections."""
+        client = copy(self)
+        client.settings = replace(self.settings, package_retries=times)
+        return client
 
     def with_logins(self, find_login: Callable[[str], Secret | None]) -> Self:
         """Return the same open client with a lookup from download URLs to base64-encoded Basic credentials."""
-        other = copy(self)
-        other._find_login = find_login
-        return other
+        client = copy(self)
+        client._find_login = find_login
+        return client
 
     def build_login_headers(self, url: str) -> dict[str, str]:
         """Return the Authorization header for a download, or no headers if its host has no login."""
@@ -147,18 +146,18 @@ class HttpClient:
         plain_secrets: bool = False,
         on_tape: bool = True,
     ) -> HttpDocument:
-        """Ask for a document of at most `limit` bytes; every final status is a value. `method` is GET or HEAD.
+        """GET or HEAD a document of at most `limit` bytes. Final error statuses are returned, not raised.
 
-        Without `credentials_for`, an Authorization among the `headers` goes to the URL's own host only, over https;
-        with `plain_secrets` also over plain http where that is this machine. The token of `credentials_for` goes to
-        that host and to `credentials_also_at` (which only the host itself or the operator may have named), over https.
-        `content_types` are what a 200 must have. Raises NoAnswerError when nothing was answered (also after 429 and
-        5xx, which are retried), BadAnswerError for an unusable answer.
+        The token of `credentials_for` is sent over HTTPS to that host and to `extra_credential_hosts`, which only that
+        host or the user may choose. Otherwise an Authorization header goes only to the URL's host over HTTPS, or over
+        loopback HTTP with `plain_secrets`. A 200 response must have one of `content_types`. Turn `intercept` off for
+        requests that are secret or part of another request.
 
-        What is not `on_tape` is a part of another question, or secret: no tape hears of it.
+        Raises NoAnswerError if there is no response or a 429 or 5xx persists, and BadAnswerError for an invalid
+        response.
         """
 
-        async def ask() -> HttpDocument:
+        async def send() -> HttpDocument:
             return await self._get_document(
                 url,
                 stage=stage,
@@ -174,11 +173,11 @@ class HttpClient:
             )
 
         if not on_tape:
-            return await ask()
-        question = DocumentQuestion.of(
+            return await send()
+        request = DocumentQuestion.of(
             url, headers or {}, method=method, stage=stage, limit=limit, content_types=content_types
         )
-        return await self.tape.document(question, ask)
+        return await self.tape.document(request, send)
 
     async def _get_document(
         self,
@@ -195,31 +194,31 @@ class HttpClient:
         method: str,
         plain_secrets: bool,
     ) -> HttpDocument:
-        given = dict(headers)
+        request_headers = dict(headers)
         token = await self._tokens.of(credentials_for, stage)
         if token is not None:
-            given["Authorization"] = f"Bearer {token}".rstrip(" \t")  # as Go sends it, also without a token
+            request_headers["Authorization"] = f"Bearer {token}".rstrip(" \t")  # like Go, even for an empty token
             self.tape.sent(token)
         hosts = None if credentials_for is None else credentials_also_at | {credentials_for}
-        seconds = httpx.Timeout(self.settings.metadata_timeout, pool=None)
+        timeout = httpx.Timeout(self.settings.metadata_timeout, pool=None)
         request = self._ask(
-            url, stage, given, hosts, max_redirects, seconds, method=method, plain_secrets=plain_secrets
+            url, stage, request_headers, hosts, max_redirects, timeout, method=method, plain_secrets=plain_secrets
         )
         if credentials_for is not None and token is not None:
             request = replace(request, sent_to=self._tokens.sent_to(credentials_for))
-        secrets = self.secrets_sent | secrets_of(given)
-        sends = any(name.lower() == "authorization" for name in given)
+        secrets = self.secrets_sent | secrets_of(request_headers)
+        has_credentials = any(name.lower() == "authorization" for name in request_headers)
 
         async def attempt() -> HttpDocument | Retry:
-            watch = Stopwatch(self.settings.metadata_timeout)
+            stopwatch = Stopwatch(self.settings.metadata_timeout)
             try:
-                async with exchange(self._client_in_use, request, watch, self._document_slots) as reply:
+                async with exchange(self._client_in_use, request, stopwatch, self._document_slots) as reply:
                     if may_pass(reply.response.status_code):
                         from lockwarden.core.http.busy_servers import busy_server
 
-                        return await busy_server(reply, watch, stage, secrets, now=self._now())
+                        return await busy_server(reply, stopwatch, stage, secrets, now=self._now())
                     return await self._document(
-                        reply, watch, stage, limit, content_types, secrets, credentials_sent=sends
+                        reply, stopwatch, stage, limit, content_types, secrets, credentials_sent=has_credentials
                     )
             except SendError as error:
                 return await self._again(error.cause, error.url, stage)
@@ -236,23 +235,25 @@ class HttpClient:
         plain_secrets: bool = False,
         on_answer: Callable[[AnswerHead], None] = lambda _: None,
     ) -> PackageStream | Retry:
-        """One attempt at a package, whose connection `stack` closes. Secrets in `headers` as for a document."""
+        """Make one download attempt. `stack` closes the connection. Credentials are handled as in `get_document`."""
         from lockwarden.core.http.busy_servers import busy_server
         from lockwarden.core.http.package_streams import AnswerHead, package_stream
 
-        seconds = httpx.Timeout(self.settings.package_stall, connect=self.settings.metadata_timeout, pool=None)
-        given = {"Accept-Encoding": "identity", **(headers or {})}
-        request = self._ask(url, stage, given, None, MOST_REDIRECTS, seconds, plain_secrets=plain_secrets)
-        watch = Stopwatch(self.settings.package_stall)
+        timeout = httpx.Timeout(self.settings.package_stall, connect=self.settings.metadata_timeout, pool=None)
+        request_headers = {"Accept-Encoding": "identity", **(headers or {})}
+        request = self._ask(url, stage, request_headers, None, MOST_REDIRECTS, timeout, plain_secrets=plain_secrets)
+        stopwatch = Stopwatch(self.settings.package_stall)
         attempt = AsyncExitStack()
         try:
             reply = await attempt.enter_async_context(
-                exchange(self._client_in_use, request, watch, self._package_slots)
+                exchange(self._client_in_use, request, stopwatch, self._package_slots)
             )
             on_answer(AnswerHead.of(reply))
             response = reply.response
             if may_pass(response.status_code) or limits_requests(response.status_code, response.headers):
-                return await busy_server(reply, watch, stage, self.secrets_sent | secrets_of(given), now=self._now())
+                return await busy_server(
+                    reply, stopwatch, stage, self.secrets_sent | secrets_of(request_headers), now=self._now()
+                )
             stream = package_stream(reply, stage=stage, settings=self.settings, reporting=self._reporting)
             await attempt.enter_async_context(aclosing(stream.chunks))
             stack.push_async_exit(attempt.pop_all())
@@ -265,7 +266,7 @@ class HttpClient:
     async def persist(
         self, url: str, stage: Stage, budget: RetryBudget, attempt: Callable[[], Awaitable[_T | Retry]]
     ) -> _T:
-        """Try until an attempt gives something else than Retry or the budget is spent; then raises the last error."""
+        """Repeat `attempt` while it returns Retry. Raise its last error once the budget is exhausted."""
         while isinstance(outcome := await attempt(), Retry):
             delay = budget.next_delay(outcome.after)
             if delay is None:
@@ -304,28 +305,28 @@ class HttpClient:
         method: str = "GET",
         plain_secrets: bool = False,
     ) -> HttpRequest:
-        first = first_url(url, stage=stage, insecure_hosts=self.settings.insecure_http_hosts)
+        initial_url = first_url(url, stage=stage, insecure_hosts=self.settings.insecure_http_hosts)
         if self.tape.replays:
             raise NoAnswerError(
-                f"{redacted(first)} is not in the evidence, and nobody is asked",
+                f"{redacted(initial_url)} is not in the evidence, and nobody is asked",
                 stage=stage,
                 code=ProblemCode.NOT_IN_EVIDENCE,
                 hint="make the evidence anew, with the same options",
             )
         if self.settings.offline:
             raise NoAnswerError(
-                f"{redacted(first)} was not asked, because of --offline",
+                f"{redacted(initial_url)} was not asked, because of --offline",
                 stage=stage,
                 code=ProblemCode.OFFLINE,
                 hint=Hint("leave --offline out to have it asked", Action.QUERY_ONLINE),
             )
         self._secrets |= unmistakable(secrets_of(headers))
         return HttpRequest(
-            url=first,
+            url=initial_url,
             stage=stage,
             headers=headers,
             secrets=self.secrets_sent,
-            secret_hosts=frozenset({host_of(first)}) if secret_hosts is None else secret_hosts,
+            secret_hosts=frozenset({host_of(initial_url)}) if secret_hosts is None else secret_hosts,
             max_redirects=max_redirects,
             insecure_hosts=self.settings.insecure_http_hosts,
             timeout=timeout,
@@ -367,7 +368,7 @@ class HttpClient:
             )
 
     async def _again(self, cause: Exception, url: httpx.URL, stage: Stage) -> Retry:
-        """What to do about trouble before an answer: try again, or raise the error."""
+        """Return a Retry for a transient transport error, and raise any other."""
         from lockwarden.core.http.transport.errors import explain_transport_error
 
         failure = explain_transport_error(cause, host=host_of(url), in_body=False)

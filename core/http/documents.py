@@ -1,4 +1,4 @@
-"""A document from a server, read whole within a limit. Its status is a value: each endpoint has its own table."""
+"""Read size-limited HTTP responses. Callers interpret the status, since its meaning depends on the endpoint."""
 
 from __future__ import annotations
 
@@ -22,30 +22,29 @@ from lockwarden.core.values.urls import redacted
 
 _OK: Final = 200
 _LONGEST_ERROR: Final = 64 * 1024
-"""Bytes of the body that are kept of any answer but 200."""
 _LONGEST_HEADER: Final = 100
 
 
 class HttpDocument(Struct, frozen=True, kw_only=True):
-    """A final answer. For statuses other than 200 the body is only what could be read of it."""
+    """A final HTTP response. The body may be truncated unless the status is 200."""
 
     url: str
-    """Where it came from in the end. May hold a signed query: show it through `redacted`."""
+    """The final URL. It may contain a signed query, so redact it before display."""
     status: int
     content_type: str
-    """The header as it came, or the empty string."""
+    """The raw header, or empty if absent."""
     headers: Mapping[str, str]
-    """All headers, their names in lower case."""
+    """All headers, with lower-case names."""
     body: bytes
-    """With a content encoding undone."""
+    """The body after content decoding."""
     sha256: str
-    """Of `body`, in lower-case hexadecimal digits."""
+    """Lower-case hex digest of `body`."""
     redirects: tuple[str, ...]
-    """The URLs that led here, without their secrets."""
+    """The redacted URLs that redirected here."""
     credentials_sent: bool
-    """Whether a token or a password went with the request that was answered."""
+    """Whether the final request carried a token or password."""
     said: str = ""
-    """What the server says of its refusal, short and without secrets: hostile text. Empty for a 200."""
+    """The server's untrusted error message, truncated and redacted. Empty for a 200."""
 
     @property
     def media_type(self) -> str:
@@ -54,7 +53,7 @@ class HttpDocument(Struct, frozen=True, kw_only=True):
 
 
 def media_type(content_type: str) -> str:
-    """A content type without its parameters, in lower case."""
+    """Strip the parameters from a content type and lower-case it."""
     return content_type.partition(";")[0].strip().lower()
 
 
@@ -67,20 +66,18 @@ async def read_document(
     credentials_sent: bool,
     secrets: frozenset[str] = frozenset(),
 ) -> HttpDocument:
-    """Read the body, at most `limit` bytes once its encoding is undone.
+    """Read a response with at most `limit` decoded bytes, redacting `secrets` from its message and content type.
 
-    Raises BadAnswerError for a 200 of another content type, with damaged gzip data, or that is too long;
-    NoAnswerError once the documents of the release are too large together. httpx.TransportError and OSError pass
-    through, but not for other statuses. What the server says of its refusal, and its content type, are withheld where
-    they hold `secrets`.
+    Raises BadAnswerError for a 200 that is too large or has the wrong content type or corrupt gzip data, and
+    NoAnswerError if the release's total budget is exceeded. Transport errors propagate only for a 200.
     """
-    said = ""
+    server_message = ""
     if reply.response.status_code == _OK:
         _check_type(reply, stage, content_types, secrets)
         body = b"" if reply.response.request.method == "HEAD" else await _whole_body(reply, stage, limit)
     else:
         body = await some_body(reply, stage, min(limit, _LONGEST_ERROR))
-        said = words_in(body, secrets=secrets, status=reply.response.status_code)
+        server_message = words_in(body, secrets=secrets, status=reply.response.status_code)
     return HttpDocument(
         url=str(reply.url),
         status=reply.response.status_code,
@@ -90,7 +87,7 @@ async def read_document(
         sha256=hashlib.sha256(body).hexdigest(),
         redirects=reply.redirects,
         credentials_sent=credentials_sent,
-        said=said,
+        said=server_message,
     )
 
 
@@ -105,11 +102,11 @@ def _check_type(
     header = _content_type(reply, secrets)
     if content_types is None or media_type(header) in content_types:
         return
-    wanted = " or ".join(sorted(content_types))
+    expected = " or ".join(sorted(content_types))
     raise BadAnswerError(
-        f"{redacted(reply.url)} answered with the content type “{header[:_LONGEST_HEADER]}” instead of {wanted}"
+        f"{redacted(reply.url)} answered with the content type “{header[:_LONGEST_HEADER]}” instead of {expected}"
         if header
-        else f"{redacted(reply.url)} answered without a content type; it should be {wanted}",
+        else f"{redacted(reply.url)} answered without a content type; it should be {expected}",
         stage=stage,
         code=ProblemCode.CONTENT_TYPE,
         hint="a proxy or a login page probably answered in its place"
@@ -120,23 +117,23 @@ def _check_type(
 
 async def _whole_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
     url = redacted(reply.url)
-    too_large = BadAnswerError(
+    size_error = BadAnswerError(
         f"{url} answered with more than {limit} bytes, which is the limit",
         stage=stage,
         code=ProblemCode.TOO_LARGE,
         hint="such a document usually has a few kilobytes; look at what is given out there",
     )
     body = bytearray()
-    allowance = current_allowance()
+    budget = current_allowance()
     try:
         if not is_encoded(encoding_of(reply.response)) and announced_length(reply) > limit:
-            raise too_large
-        async with aclosing(body_of(reply)) as pieces:
-            async for piece in pieces:
-                allowance.charge_document(len(piece), stage=stage)
-                body += piece
+            raise size_error
+        async with aclosing(body_of(reply)) as chunks:
+            async for chunk in chunks:
+                budget.charge_document(len(chunk), stage=stage)
+                body += chunk
                 if len(body) > limit:
-                    raise too_large
+                    raise size_error
     except EncodedEndError as error:
         raise BadAnswerError(f"{url} answered with {error}", stage=stage, code=ProblemCode.SHORT_BODY) from error
     except EncodingError as error:
@@ -145,14 +142,14 @@ async def _whole_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
 
 
 async def some_body(reply: HttpResponse, stage: Stage, limit: int = _LONGEST_ERROR) -> bytes:
-    """What could be read of a body, at most `limit` bytes."""
+    """Read up to `limit` bytes of the body, ignoring read errors."""
     body = bytearray()
-    allowance = current_allowance()
+    budget = current_allowance()
     with contextlib.suppress(EncodingError, httpx.TransportError, OSError):
-        async with aclosing(body_of(reply)) as pieces:
-            async for piece in pieces:
-                allowance.charge_document(len(piece), stage=stage)
-                body += piece
+        async with aclosing(body_of(reply)) as chunks:
+            async for chunk in chunks:
+                budget.charge_document(len(chunk), stage=stage)
+                body += chunk
                 if len(body) >= limit:
                     break
     return bytes(body[:limit])

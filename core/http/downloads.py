@@ -1,4 +1,4 @@
-"""Brings a package from a server into the package store, and goes on, or begins anew, when the transfer breaks off."""
+"""Download a package into the store, resuming or restarting interrupted transfers."""
 
 from __future__ import annotations
 
@@ -30,10 +30,9 @@ _OK: Final = 200
 _NO_ACCESS: Final = frozenset({401, 403})
 _PROXY: Final = 407
 _LONGEST_ERROR: Final = 64 * 1024
-"""Bytes of a refusal's body that are read for its words."""
 
 Unsuccessful = Callable[[PackageStream, Stage], SourceError]
-"""What another status than 200 means."""
+"""Builds the error for a status other than 200."""
 
 
 PARTIAL: Final = 206
@@ -42,7 +41,7 @@ _STRONG_TAG: Final = re.compile(r'"[\x21\x23-\x7e]{1,200}"\Z')
 
 
 def unsuccessful(stream: PackageStream, stage: Stage) -> SourceError:
-    """What another status than 200 means where a document names a package at an open server."""
+    """Build the default error for a download whose status is not 200."""
     message = f"{stream.url} answered {stream.status} {phrase(stream.status)}".rstrip() + quoted(stream.said)
     if stream.status in _NO_ACCESS:
         return NoAnswerError(
@@ -81,21 +80,18 @@ async def download(
     promised: Callable[[Hash], bool] | None = None,
     promised_size: int | None = None,
 ) -> StoredPackage:
-    """Fetch the package at `url` into the store; `on_bytes` gets the number of bytes so far, `on_answer` every head.
+    """Download and hash the package at `url`. This does not authenticate it.
 
-    A transfer that breaks off goes on where it stopped if the server says that the package is still the same one. If
-    such a package is not the `expected` one, or without that has no hash that was `promised`, it is fetched once more
-    in one piece: the server's word alone makes no package of two parts.
+    An interrupted transfer resumes if the ETag is unchanged. The ETag alone is not trusted: a resumed package that does
+    not match `expected` (or, without it, `promised`) is downloaded again in full. The package is cached only if
+    `promised` accepts its hash or, without `promised`, it matches `expected`.
 
-    It is kept for later only where its hash is `promised` by some document, without that where it is `expected`. Of an
-    answer that is compressed, though nobody asked for that, no more is taken than `promised_size`.
+    `declared_size` overrides the server's Content-Length, and `promised_size` limits an unexpectedly compressed
+    response. `on_bytes` receives the running byte count. Credentials go only to the URL's host over HTTPS, or over
+    loopback HTTP with `plain_secrets`.
 
-    `declared_size` is what somebody else than the server says of its bytes. Headers that hold secrets go to the URL's
-    own host only, over https; with `plain_secrets` also over plain http where that is this machine.
-
-    Raises NoAnswerError when it could not be fetched and BadAnswerError when the server gave something unusable,
-    also when it does not have a package that it was said to have; what another status than 200 means, `unsuccessful`
-    says. What arrived is hashed, not vouched for.
+    Raises NoAnswerError if the download fails, BadAnswerError for an invalid response or a missing package, and the
+    result of `make_error` for a status other than 200.
     """
     transfer = _Transfer(
         client=client,
@@ -109,28 +105,28 @@ async def download(
         on_bytes=on_bytes,
         on_answer=on_answer,
     )
-    kept = promised or (lambda zh: zh == expected)
-    with store.arrival(promised=kept) as arrival:
-        await transfer.run(arrival)
-        stored = await arrival.finish()
-    if not transfer.resumed or (stored.zh == expected if expected is not None else _is_promised(stored, kept)):
+    is_expected = promised or (lambda zh: zh == expected)
+    with store.arrival(promised=is_expected) as incoming:
+        await transfer.run(incoming)
+        stored = await incoming.finish()
+    if not transfer.resumed or (stored.zh == expected if expected is not None else _is_promised(stored, is_expected)):
         return stored
-    # Two attempts made one whole that nobody promised: perhaps the server's tag for both was wrong.
-    with store.arrival(promised=kept) as arrival:
-        await replace(transfer, may_resume=False, _point=None).run(arrival)
-        return await arrival.finish()
+    # The resumed download has an unexpected hash. The server may have reused an ETag.
+    with store.arrival(promised=is_expected) as incoming:
+        await replace(transfer, may_resume=False, _point=None).run(incoming)
+        return await incoming.finish()
 
 
 def _is_promised(stored: StoredPackage, promised: Callable[[Hash], bool]) -> bool:
-    """Whether some document has the package, by any of its hashes."""
-    facts = stored.facts
-    h1s = () if facts is None else (facts.h1_archive, facts.h1_directory)
-    return any(each is not None and promised(each) for each in (stored.zh, *h1s))
+    """Check whether the source lists any of the package's hashes."""
+    metadata = stored.facts
+    h1s = () if metadata is None else (metadata.h1_archive, metadata.h1_directory)
+    return any(package_hash is not None and promised(package_hash) for package_hash in (stored.zh, *h1s))
 
 
 @dataclass(kw_only=True)
 class _Transfer:
-    """The attempts at one package."""
+    """State shared by the attempts to download one package."""
 
     client: HttpClient
     url: str
@@ -144,18 +140,17 @@ class _Transfer:
     on_answer: Callable[[AnswerHead], None]
     may_resume: bool = True
     resumed: bool = False
-    """Whether the package was put together from several answers."""
+    """Whether the package was assembled from several responses."""
     _point: ResumePoint | None = None
 
     async def run(self, arrival: Arrival[StoredPackage]) -> None:
-        """Bring the whole package; a transfer that breaks off goes on where it stopped, or else anew."""
         budget = RetryBudget(self.client.settings.package_retries)
         await self.client.persist(self.url, self.stage, budget, lambda: self._attempt(arrival))
 
     async def _attempt(self, arrival: Arrival[StoredPackage]) -> Retry | None:
         point = self._point
         headers = self.headers if point is None else {**self.headers, **point.headers(arrival.size)}
-        # The connection is given back when the stack ends, before the package is looked into.
+        # Release the connection before the package is inspected.
         async with AsyncExitStack() as stack:
             stream = await self.client.begin_package(
                 self.url,
@@ -193,12 +188,12 @@ class _Transfer:
         return None
 
     async def _said(self, stream: PackageStream) -> str:
-        """What the server says of its refusal, as far as it comes soon."""
+        """Read as much of the server's error message as arrives before the timeout."""
         body = bytearray()
         with contextlib.suppress(SourceError, TimeoutError):
             async with asyncio.timeout(self.client.settings.metadata_timeout):
-                async for piece in stream.chunks:
-                    body += piece
+                async for chunk in stream.chunks:
+                    body += chunk
                     if len(body) >= _LONGEST_ERROR:
                         break
         secrets = self.client.secrets_sent | secrets_of(self.headers)
@@ -215,29 +210,28 @@ def _not_continued(stream: PackageStream, stage: Stage) -> SourceError:
 
 
 class ResumePoint(Struct, frozen=True, kw_only=True):
-    """What has to be the same for the rest of a package to be the rest of that one."""
+    """The values that must be unchanged for a download to resume."""
 
     url: str
-    """Where it comes from in the end, without secrets."""
+    """The final URL, redacted."""
     tag: str
     """The server's strong entity tag."""
     total: int
-    """Bytes of the whole package."""
 
     @classmethod
     def of(cls, stream: PackageStream) -> Self | None:
-        """The point for a whole answer; None where the server gives nothing to hold on to."""
+        """Return None unless the response has a length and a strong ETag."""
         tag = stream.headers.get("etag", "")
         if stream.declared_size is None or not _STRONG_TAG.match(tag):
             return None
         return cls(url=stream.url, tag=tag, total=stream.declared_size)
 
     def headers(self, start: int) -> Mapping[str, str]:
-        """Ask for the bytes from `start` on, or for everything where the package is another one by now."""
+        """Request the bytes from `start`, or the whole package if it has changed."""
         return {"Range": f"bytes={start}-", "If-Range": self.tag}
 
     def continued_by(self, stream: PackageStream, start: int) -> bool:
-        """Whether a partial answer is the rest of the same package from `start` on."""
+        """Check that a partial response is the rest of the same package."""
         return (
             stream.url == self.url
             and stream.headers.get("etag", "") == self.tag

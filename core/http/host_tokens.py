@@ -1,4 +1,4 @@
-"""Tokens for hosts: each is looked up once, and it is kept which hosts have been sent it."""
+"""Cache host tokens and track which hosts received them."""
 
 from __future__ import annotations
 
@@ -10,29 +10,28 @@ from lockwarden.core.values.problem_codes import ProblemCode
 
 
 class CredentialsLookup(Protocol):
-    """Gives the token for a host in comparison form, or None. It may block; it is called in a thread."""
+    """Looks up the token for a normalised host. It runs in a thread and may block."""
 
     def __call__(self, host: str, /) -> str | None:
-        """The token for `host`, or None. May raise a SourceError, which then ends the request."""
+        """Return the token, if any. A SourceError aborts the request."""
         ...
 
 
 def no_credentials(_: str) -> str | None:
-    """Know no token for any host."""
     return None
 
 
 class HostTokens:
-    """The tokens that one HTTP client has looked up, and sent. Hosts are in comparison form."""
+    """The tokens of one HTTP client, keyed by normalised host."""
 
     def __init__(self, lookup: CredentialsLookup) -> None:
         self._lookup = lookup
         self._known: dict[str, str | None] = {}
-        """What the lookup has said of hosts: a thread each time would cost more than the question."""
+        """Avoids starting a lookup thread for every request."""
         self._sent: dict[str, set[str]] = {}
 
     async def of(self, host: str | None, stage: Stage) -> str | None:
-        """The token for a host; None where there is none, or no host. Raises NoAnswerError for one of no use."""
+        """Return the host's token, if any. Raises NoAnswerError if it cannot be sent in a header."""
         if host is None:
             return None
         if host in self._known:
@@ -42,7 +41,7 @@ class HostTokens:
         except SourceError:
             if stage is not Stage.DISCOVERY:
                 raise
-            return None  # as the clients do: whoever asks for more than the services will be told
+            return None  # like Terraform, defer the error until after service discovery
         if token is not None and not (token.isascii() and token.isprintable()):
             raise NoAnswerError(
                 f"the token for {host} holds characters that cannot be sent",
@@ -54,9 +53,9 @@ class HostTokens:
         return token
 
     def sent_to(self, host: str) -> set[str]:
-        """Where the hosts are noted that are sent the token for `host`."""
+        """Return the mutable set of hosts that have received the token for `host`."""
         return self._sent.setdefault(host, set())
 
     def seen_by(self, host: str) -> tuple[str, ...]:
-        """The hosts that have been sent the token for `host` so far, that one first."""
-        return tuple(sorted(self._sent.get(host, set()), key=lambda each: (each != host, each)))
+        """List the normalised hosts that have received the token for `host`, with `host` first."""
+        return tuple(sorted(self._sent.get(host, set()), key=lambda recipient: (recipient != host, recipient)))

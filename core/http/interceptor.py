@@ -1,7 +1,6 @@
-"""What stands between a question and the servers: nothing, somebody who writes the answer down, or a recording.
+"""The hook for recording and replaying requests.
 
-Questions to servers pass here as they are meant, above retries, redirects and log-ins: what comes back is the final
-answer, or the error that stands for it.
+It sits above retries, redirects and authentication, so it sees only the final response or error.
 """
 
 from __future__ import annotations
@@ -17,25 +16,25 @@ from lockwarden.core.http.server_messages import secrets_of
 from lockwarden.core.values.errors import Stage
 
 _CLIENT: Final = "x-terraform-version"
-"""The header by which a registry may answer one client in another way than the other."""
+"""Lets a registry respond differently to Terraform and OpenTofu."""
 
 
 class DocumentQuestion(Struct, frozen=True, kw_only=True):
-    """One question for a document, with all that an answer may depend on."""
+    """A document request, with everything that can affect the response."""
 
     method: str
     url: str
-    """As it is asked. It may hold secrets."""
+    """Not redacted, so it may contain secrets."""
     stage: Stage
     limit: int
-    """Bytes that the answer may have."""
+    """Maximum response size in bytes."""
     accept: str = ""
     client: str = ""
-    """The version of the client as which it is asked; empty where that is not told."""
+    """The `X-Terraform-Version` header, or empty if not sent."""
     content_types: frozenset[str] | None = None
-    """What a 200 must have; None for anything."""
+    """Content types accepted for a 200. None accepts any."""
     secrets: frozenset[str] = frozenset()
-    """What was sent to be let in."""
+    """Credentials sent with the request."""
 
     @classmethod
     def of(
@@ -48,43 +47,42 @@ class DocumentQuestion(Struct, frozen=True, kw_only=True):
         limit: int,
         content_types: frozenset[str] | None = None,
     ) -> Self:
-        """The question that a request with these headers asks."""
-        told = {name.lower(): value for name, value in headers.items()}
+        lowercase_headers = {name.lower(): value for name, value in headers.items()}
         return cls(
             method=method,
             url=url,
             stage=stage,
             limit=limit,
-            accept=told.get("accept", ""),
-            client=told.get(_CLIENT, ""),
+            accept=lowercase_headers.get("accept", ""),
+            client=lowercase_headers.get(_CLIENT, ""),
             content_types=content_types,
             secrets=secrets_of(headers),
         )
 
 
 class Tape(Protocol):
-    """Gets the answer to a question, by asking or without."""
+    """Forwards, records or replays requests for documents and packages."""
 
     @property
     def replays(self) -> bool:
-        """Whether nobody is ever asked."""
+        """Whether all responses come from a recording."""
         ...
 
     async def document(self, question: DocumentQuestion, ask: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
-        """The answer to a question; `ask` asks the server. Raises SourceError as that does."""
+        """Return the response, calling `send` unless replaying. Raises SourceError."""
         ...
 
     async def package(self, url: str, stage: Stage, fetch: Callable[[], Awaitable[KnownPackage]]) -> KnownPackage:
-        """What the package at a URL is; `fetch` finds out. Raises SourceError as that does."""
+        """Return the inspected package, calling `fetch` unless replaying. Raises SourceError."""
         ...
 
     def sent(self, secret: str) -> None:
-        """Hear of something that was sent to be let in, and that no record may hold."""
+        """Register a credential that must not appear in a recording."""
         ...
 
 
 class _Live:
-    """Everybody is asked, and nothing is written down."""
+    """Forwards every request without recording it."""
 
     replays: Final = False
 
@@ -95,7 +93,7 @@ class _Live:
         return await fetch()
 
     def sent(self, secret: str) -> None:
-        """Nothing is written down."""
+        """Do nothing, because there is no recording."""
 
 
 LIVE: Final[Tape] = _Live()

@@ -1,4 +1,4 @@
-"""A package on its way from a server, in pieces, with the trouble that may come up half-way as typed errors."""
+"""Stream a package download, converting mid-transfer failures to typed errors."""
 
 from __future__ import annotations
 
@@ -26,25 +26,23 @@ _LONGEST_VALUE: Final = 200
 PASSING_CODES: Final = frozenset(
     {ProblemCode.TIMEOUT, ProblemCode.CONNECTION_RESET, ProblemCode.SHORT_BODY, ProblemCode.NO_CONNECTION}
 )
-"""Codes of errors in the middle of a package after which it may be asked for anew."""
 
 
 class AnswerHead(Struct, frozen=True, kw_only=True):
-    """What the head of one final answer says, without secrets; kept as evidence of where bytes came from."""
+    """The redacted status and headers of a final response, recorded as a download's provenance."""
 
     url: str
     status: int
     redirects: tuple[str, ...] = ()
-    """The URLs that led there."""
+    """The redacted URLs that redirected here."""
     content_type: str = ""
     etag: str = ""
     last_modified: str = ""
     limited: bool = False
-    """Whether it says that the host was asked too often."""
+    """Whether the response indicates rate limiting."""
 
     @classmethod
     def of(cls, reply: HttpResponse) -> Self:
-        """The head of an answer."""
         headers = reply.response.headers
         return cls(
             url=redacted(reply.url),
@@ -58,30 +56,30 @@ class AnswerHead(Struct, frozen=True, kw_only=True):
 
 
 class PackageStream(Struct, frozen=True, kw_only=True):
-    """The answer to a request for a package. Whatever its status, its bytes are only what the server sent."""
+    """The unverified response to a download request."""
 
     url: str
-    """Where it comes from in the end, without its secrets."""
+    """The final URL, redacted."""
     status: int
     declared_size: int | None
-    """Bytes that are to come; None where the server does not say, or says it of encoded bytes."""
+    """The Content-Length, or None if it is missing or describes an encoded body."""
     encoded: bool
-    """Whether the bytes come with a content encoding that is undone, which nobody asked for."""
+    """Whether the server compressed the body despite `Accept-Encoding: identity`."""
     content_type: str
     headers: Mapping[str, str]
-    """All headers, their names in lower case."""
+    """All headers, with lower-case names."""
     redirects: tuple[str, ...]
-    """The URLs that led here, without their secrets."""
+    """The redacted URLs that redirected here."""
     chunks: AsyncGenerator[bytes, None]
-    """With a content encoding undone. Raises NoAnswerError or BadAnswerError; read it once."""
+    """The decoded body, readable once. Raises NoAnswerError or BadAnswerError."""
     said: str = ""
-    """What the server says of its refusal, where it was read: hostile text without secrets."""
+    """The server's untrusted, redacted error message, if it was read."""
 
 
 def package_stream(
     reply: HttpResponse, *, stage: Stage, settings: HttpSettings, reporting: RequestReporting = UNREPORTED
 ) -> PackageStream:
-    """Wrap the final answer to a request for a package, which must come within the time and at the rate set."""
+    """Wrap a download response, enforcing the timeout and the minimum transfer rate."""
     headers = reply.response.headers
     encoded = is_encoded(encoding_of(reply.response))
     length = announced_length(reply)
@@ -103,27 +101,27 @@ async def _chunks(
 ) -> AsyncGenerator[bytes, None]:
     loop = asyncio.get_running_loop()
     received = 0
-    end = loop.time() + settings.package_timeout
-    pace = Pace(least=settings.package_least, seconds=settings.package_window, now=loop.time())
+    deadline = loop.time() + settings.package_timeout
+    rate_monitor = Pace(least=settings.package_least, seconds=settings.package_window, now=loop.time())
     try:
-        async with aclosing(body_of(reply)) as pieces:
+        async with aclosing(body_of(reply)) as chunks:
             while True:
-                # Bytes that drip in without any content to give on count as nothing.
+                # Only decoded content counts as progress.
                 try:
-                    async with asyncio.timeout_at(pace.deadline) as patience:
-                        piece = await anext(pieces, None)
+                    async with asyncio.timeout_at(rate_monitor.deadline) as timeout:
+                        chunk = await anext(chunks, None)
                 except TimeoutError:
-                    if patience.expired():
+                    if timeout.expired():
                         raise _given_up(reply, stage, _too_slow(settings)) from None
                     raise
-                if piece is None:
+                if chunk is None:
                     return
-                if not pace.count(len(piece), loop.time()):
+                if not rate_monitor.count(len(chunk), loop.time()):
                     raise _given_up(reply, stage, _too_slow(settings))
-                received += len(piece)
+                received += len(chunk)
                 arrived(received)
-                yield piece
-                if loop.time() > end:
+                yield chunk
+                if loop.time() > deadline:
                     raise _given_up(reply, stage, f"did not come to its end in {settings.package_timeout:g} seconds")
     except EncodedEndError as error:
         raise BadAnswerError(
@@ -138,12 +136,12 @@ async def _chunks(
 
 
 def _too_slow(settings: HttpSettings) -> str:
-    least, seconds = settings.package_least, settings.package_window
-    return f"sent fewer than {least} bytes in {seconds:g} seconds, which is the lowest rate for a package"
+    min_bytes, seconds = settings.package_least, settings.package_window
+    return f"sent fewer than {min_bytes} bytes in {seconds:g} seconds, which is the lowest rate for a package"
 
 
 def _given_up(reply: HttpResponse, stage: Stage, what: str) -> NoAnswerError:
-    """The error for a package that is not asked for again: it would take as long once more."""
+    """Build an error that is not retried, because another attempt would be just as slow."""
     return NoAnswerError(
         f"{redacted(reply.url)} {what}",
         stage=stage,
@@ -153,10 +151,9 @@ def _given_up(reply: HttpResponse, stage: Stage, what: str) -> NoAnswerError:
 
 
 class Pace:
-    """Counts what comes in one stretch of time after the other; each has to bring at least so many bytes."""
+    """Requires a minimum number of bytes in each consecutive time window."""
 
     def __init__(self, *, least: int, seconds: float, now: float) -> None:
-        """At least `least` bytes in each `seconds`, from `now` on; times are those of any one clock."""
         self._least = least
         self._seconds = seconds
         self._end = now + seconds
@@ -164,11 +161,11 @@ class Pace:
 
     @property
     def deadline(self) -> float:
-        """When it is too late, should nothing more come."""
+        """When the transfer fails if no more bytes arrive."""
         return self._end if self._got < self._least else self._end + self._seconds
 
     def count(self, size: int, now: float) -> bool:
-        """Count bytes that have come by `now`; False when the stretch before brought too few."""
+        """Record received bytes. Return False if the previous window was below the minimum."""
         if now >= self._end:
             if self._got < self._least:
                 return False

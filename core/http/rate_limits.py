@@ -1,7 +1,7 @@
-"""How a run over a whole registry treats the hosts that give packages out: no more than so many requests at once, so
-many starts a second, and a pause for the whole host whenever it asks for one or fails again and again.
+"""Per-host rate limiting for registry-wide runs.
 
-A host behind a redirect counts on its own. What a host does holds up nobody who asks another one.
+Limits concurrency and request rate, and pauses a host when it requests a delay or fails repeatedly. Each host,
+including a redirect target, is limited independently.
 """
 
 from __future__ import annotations
@@ -28,21 +28,21 @@ _FORBIDDEN: Final = 403
 
 
 class HostLimits(Struct, frozen=True, kw_only=True):
-    """What one host may be asked, by all who ask for the same run together."""
+    """Limits for one host, shared by all workers of a run."""
 
     running: int = 8
-    """Requests at the same time."""
+    """Maximum concurrent requests."""
     starts: float = 5.0
-    """Requests that begin in a second."""
+    """Maximum requests per second."""
     failures: int = 5
-    """After so many refusals or faults in a row the host is left alone for a while."""
+    """Consecutive failures that trigger a pause."""
     pause: float = 60.0
-    """Seconds of the first such pause; each further one is twice as long."""
+    """Length of the first pause in seconds. Each further pause doubles."""
     patience: float = 900.0
-    """Seconds; a host that wants a longer pause is not asked any more."""
+    """Maximum wait in seconds. Requests to a host with a longer pause fail."""
 
     def share(self, parts: int) -> HostLimits:
-        """What each of some that ask at the same time may do; `parts` is at most `running`."""
+        """Divide the limits among `parts` workers. `parts` must not exceed `running`."""
         return HostLimits(
             running=max(1, self.running // parts),
             starts=self.starts / parts,
@@ -56,33 +56,29 @@ class HostLimits(Struct, frozen=True, kw_only=True):
 class _Host:
     slots: asyncio.Semaphore
     next_start: float = -math.inf
-    """When the next request may begin, by the loop's clock."""
+    """Earliest start of the next request, in event loop time."""
     open_from: float = -math.inf
-    """When the pause is over."""
     failures: int = 0
     pauses: int = 0
 
 
 @dataclass
 class PoliteSlots:
-    """The slots of all hosts, for one event loop."""
+    """Rate limits all hosts within one event loop."""
 
     limits: HostLimits
     now: Callable[[], float]
-    """Seconds since 1970."""
+    """Returns the Unix time."""
     sleep: Callable[[float], Awaitable[object]] = asyncio.sleep
     paused: Callable[[str, float], None] = lambda _host, _seconds: None
-    """Is told of each pause that a host asked for, or that its failures led to."""
+    """Called with the host and the duration of each pause."""
     allowed: frozenset[str] = frozenset()
-    """Hosts in comparison form; empty where every host may be asked."""
+    """Normalised hosts. Empty allows every host."""
     _hosts: dict[str, _Host] = field(default_factory=dict)
 
     @asynccontextmanager
     async def of(self, url: httpx.URL) -> AsyncIterator[None]:
-        """Wait until a request may go to the URL's host.
-
-        Raises NoAnswerError for a host that wants to be left alone for longer than the limits allow.
-        """
+        """Wait for a slot. Raises NoAnswerError if the host is not allowed or is paused for too long."""
         name = host_of(url)
         if self.allowed and name not in self.allowed:
             raise NoAnswerError(
@@ -108,40 +104,40 @@ class PoliteSlots:
                         hint="go on with the run later",
                     )
                 await self.sleep(wait)
-            begin = max(clock(), host.next_start)
-            host.next_start = begin + 1 / self.limits.starts
-            if (wait := begin - clock()) > 0:
+            start = max(clock(), host.next_start)
+            host.next_start = start + 1 / self.limits.starts
+            if (wait := start - clock()) > 0:
                 await self.sleep(wait)
             if host.open_from <= clock():
                 return
 
     def answered(self, url: httpx.URL, response: httpx.Response) -> None:
-        """Count what a host answered, and pause it where it asks for that or has refused or failed too often."""
+        """Pause the host if it requests a delay or has failed too often."""
         name, status = host_of(url), response.status_code
         host = self._host(name)
-        asked = pause_asked(response.headers, self.now()) if status >= _FORBIDDEN else None
+        delay = pause_asked(response.headers, self.now()) if status >= _FORBIDDEN else None
         limited = limits_requests(status, response.headers)
         if not (limited or status == _FORBIDDEN or status >= _SERVER_FAULT):
             host.failures = host.pauses = 0
             return
-        if limited and asked is None:
-            asked = self.limits.pause
+        if limited and delay is None:
+            delay = self.limits.pause
         host.failures += 1
         if host.failures >= self.limits.failures:
             host.failures = 0
-            own = self.limits.pause * 2.0 ** min(host.pauses, 10)
+            backoff = self.limits.pause * 2.0 ** min(host.pauses, 10)
             host.pauses += 1
-            asked = max(own, asked or 0.0)
-        if asked:
-            self.hold(name, asked)
-            self.paused(name, asked)
+            delay = max(backoff, delay or 0.0)
+        if delay:
+            self.hold(name, delay)
+            self.paused(name, delay)
 
     def is_open(self, name: str) -> bool:
-        """Whether a host, in comparison form, may be asked now."""
+        """Check that a normalised host is not paused."""
         return self._host(name).open_from <= asyncio.get_running_loop().time()
 
     def hold(self, name: str, seconds: float) -> None:
-        """Ask a host, in comparison form, nothing for so many seconds from now."""
+        """Suspend requests to a normalised host."""
         host = self._host(name)
         host.open_from = max(host.open_from, asyncio.get_running_loop().time() + seconds)
 

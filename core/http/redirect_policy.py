@@ -1,11 +1,10 @@
-"""Which redirects are followed, how many, and where credentials go along.
+"""Rules for following redirects and forwarding credentials.
 
-Stricter than the clients, which follow https to http and take credentials along. A redirect never leads from https to
-plain http, nor into this machine. Secrets are sent to the hosts that they are for alone, and never again once a
-redirect has led elsewhere.
+These are stricter than Terraform and OpenTofu, which follow HTTPS to HTTP with credentials. A redirect may not
+downgrade to HTTP or lead from a remote host to a local address. Credentials go only to their own hosts, and are dropped
+for good after a redirect to any other.
 
-Two others may only refuse more: a run that may ask a few hosts alone (`politeness`), and git, which follows a redirect
-of its first request only (`module_packages.git_remotes`).
+A host allowlist (`rate_limits`) and Git, which follows a redirect only on its first request, can restrict this further.
 """
 
 from __future__ import annotations
@@ -31,33 +30,33 @@ if TYPE_CHECKING:
     import httpx
 
 REDIRECTS: Final = frozenset({301, 302, 303, 307, 308})
-"""The statuses that are redirects. Any other answer is final, whatever `Location` it has."""
+"""Any other response is final, even with a `Location` header."""
 MOST_REDIRECTS: Final = 9
-"""Of one question. The clients send ten requests at most."""
+"""Terraform and OpenTofu send at most ten requests per URL."""
 MOST_OF_A_NETWORK_MIRROR: Final = 5
-"""As many as OpenTofu follows for a network mirror's documents."""
+"""OpenTofu's limit for network mirror documents."""
 MOST_OF_A_TOKEN: Final = 5
-"""Of a question for an OCI registry's token, which the user's password may go along with."""
+"""For OCI token requests, which may carry the user's password."""
 _SECRET_HEADERS: Final = frozenset({"authorization", "cookie", "proxy-authorization"})
 
 
 def takes_secrets(url: httpx.URL, *, hosts: frozenset[str], plain: bool, so_far: bool) -> bool:
-    """Whether secrets that are for these hosts may be sent to a URL: only where nobody on the way can read them.
+    """Check that the URL is on one of `hosts` and safe from eavesdropping.
 
-    `plain` allows plain http to this machine. `so_far` is whether every URL before took them: what came back from
-    elsewhere may have been sent back by somebody who wants them.
+    `chain_trusted` is whether every earlier URL passed this check. An untrusted host could otherwise redirect back in
+    an attempt to capture the credentials.
     """
-    private = url.scheme == "https" or (plain and is_loopback(url.host))
-    return so_far and private and host_of(url) in hosts
+    is_secure = url.scheme == "https" or (plain and is_loopback(url.host))
+    return so_far and is_secure and host_of(url) in hosts
 
 
 def headers_to_send(headers: Mapping[str, str], *, secrets: bool) -> dict[str, str]:
-    """The headers of a request, without those that hold secrets where none may be sent."""
+    """Drop credential headers unless `secrets` is true."""
     return {name: value for name, value in headers.items() if secrets or name.lower() not in _SECRET_HEADERS}
 
 
 def check_count(seen: Sequence[str], most: int, *, stage: Stage) -> None:
-    """Raise NoAnswerError when there were more redirects than `most`; `seen` are the URLs that redirected, redacted."""
+    """Raise NoAnswerError if there are too many `redirects`. The URLs must already be redacted."""
     if len(seen) > most:
         raise NoAnswerError(
             f"more than {most} redirects, the last one from {seen[-1]}",
@@ -75,9 +74,9 @@ def redirect_target(
     insecure_hosts: frozenset[str],
     secrets: frozenset[str] = frozenset(),
 ) -> httpx.URL:
-    """Where an answer with a redirect leads. Raises BadAnswerError for nowhere, NoAnswerError where it may not lead.
+    """Return the redirect's target. Raises BadAnswerError if it is missing and NoAnswerError if it is forbidden.
 
-    It may not lead to a URL that has one of the `secrets` in what is shown of it, unless the one that was asked has.
+    The displayed part of the target may not contain any of `secrets`, unless the requested URL does too.
     """
     location = response.headers.get("location", "")
     if not location:
@@ -92,10 +91,7 @@ def redirect_target(
 
 
 def redirect_url(url: httpx.URL, location: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> httpx.URL:
-    """Where a redirect from `url` leads; `location` is a URL, which httpx has made sure of.
-
-    Raises NoAnswerError when it may not be followed.
-    """
+    """Resolve `location`, which httpx has already parsed. Raises NoAnswerError if the target is forbidden."""
     if len(location) > LONGEST_URL:
         raise _refused(url, "somewhere", f"the URL has {len(location)} characters, the limit is {LONGEST_URL}", stage)
     import httpx
@@ -115,7 +111,7 @@ def redirect_url(url: httpx.URL, location: str, *, stage: Stage, insecure_hosts:
 
 
 def unreadable_target(url: httpx.URL, stage: Stage) -> SourceError:
-    """The error for a redirect from `url` that httpx, which looks before we can, cannot read."""
+    """Build the error for a Location header that httpx cannot parse."""
     return NoAnswerError(
         f"the redirect from {redacted(url)} is refused: where it leads cannot be read",
         stage=stage,

@@ -1,4 +1,4 @@
-"""Packages that are fetched and hashed elsewhere, where the operator has workers for that: what these are asked."""
+"""The interface to workers that download and hash packages."""
 
 from __future__ import annotations
 
@@ -11,25 +11,25 @@ from lockwarden.core.values.hashes import Hash
 
 
 class AskedPackage(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """One package that somebody else is to fetch and to hash, with all that its answer may depend on."""
+    """A package for a worker to download and hash."""
 
     url: str
     zh: Hash | None = None
-    """What its bytes should hash to; None where nobody says so."""
+    """The expected hash, if known."""
     size: int | None = None
-    """Bytes of the archive as somebody else than its server says."""
+    """The expected archive size in bytes, from a source other than the download server."""
     retries: int = 0
-    """How often it is asked for again after a fault that may pass."""
+    """Retries after a transient error."""
 
 
 class PackagesElsewhere(Protocol):
-    """Whoever fetches packages in this process's place, without credentials, and says what their bytes are."""
+    """Downloads and inspects packages in another process, without credentials."""
 
     @property
     def lasting(self) -> bool:
-        """Whether later runs may believe what is said: it was computed by this program, on this machine."""
+        """Whether results may be cached for later runs, because Lockwarden computed them on this machine."""
         ...
 
     async def package(self, asked: AskedPackage) -> KnownPackage:
-        """What a package is. Raises SourceError as `download` does, and ToolError when nobody can work."""
+        """Inspect a package. Raises SourceError like `download`, or ToolError if no worker is available."""
         ...

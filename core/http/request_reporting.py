@@ -1,4 +1,4 @@
-"""Tells of each request while it is under way, so that a server that keeps silent is seen to."""
+"""Progress events for active requests, so that stalled servers are visible."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from lockwarden.core.values.errors import Stage
 
 
 class RequestReporting:
-    """Numbers the requests of one client, and reports them."""
+    """Numbers and reports the requests of one client."""
 
     def __init__(self, report: Report = ignore) -> None:
         self._report = report
@@ -19,7 +19,7 @@ class RequestReporting:
 
     @contextmanager
     def request(self, host: str, stage: Stage) -> Iterator[int]:
-        """A request is sent now, and under way until the block ends, however that is; gives its number."""
+        """Report a request as active for the duration of the block, and yield its number."""
         number = next(self._numbers)
         self._report(RequestSent(number=number, host=host, stage=stage))
         try:
@@ -28,9 +28,7 @@ class RequestReporting:
             self._report(RequestEnded(number=number))
 
     def arrived(self, number: int, received: int, total: int | None) -> None:
-        """So many bytes of the answer to a request are here, of so many where the server says."""
         self._report(BytesArrived(number=number, received=received, total=total))
 
 
 UNREPORTED = RequestReporting()
-"""Tells nobody."""

@@ -1,4 +1,4 @@
-"""What a server says of its own refusal: hostile words, short, without secrets, and always shown as the server's."""
+"""Extract, redact and quote the untrusted error messages that servers send."""
 
 from __future__ import annotations
 
@@ -15,11 +15,10 @@ from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.late_patterns import LatePattern
 
 LONGEST: Final = 300
-"""Characters of all words together."""
 _NOTHING_MORE: Final = frozenset({"not found", "404 not found", "404", "404 page not found"})
 _MOST: Final = 5
 _UNMISTAKABLE: Final = 16
-"""Characters of a secret; tokens have more."""
+"""Tokens are longer than this."""
 _PARTS: Final = ("code", "title", "detail", "message")
 WITHHELD: Final = "(words that held the credentials that were sent)"
 _USER: Final = LatePattern(r"(?<=://)[^\s/?#@]*@")
@@ -33,29 +32,28 @@ class _Refusal(msgspec.Struct):
 
 
 def words_in(body: bytes, *, secrets: Collection[str] = (), status: int = 0) -> str:
-    """What the `errors` of a JSON body say, or else its `error` or `message`; empty where there is no such thing, or no
-    more than the usual words for the `status`.
+    """Return the `errors`, `error` or `message` of a JSON body. Empty if missing or only the status phrase.
 
-    Words with one of the `secrets` in them are withheld, and URLs lose their user information and query.
+    A message containing any of `secrets` is withheld. Userinfo and queries are stripped from URLs.
     """
     try:
-        read = read_json(body, _Refusal)
+        parsed = read_json(body, _Refusal)
     except BodyError:
         return ""
-    listed = read.errors if isinstance(read.errors, list) else [read.errors, read.error, read.message]
-    told = (" ".join(text.split()) for each in listed[:_MOST] if (text := _text(each)))
-    words = "; ".join(dict.fromkeys(told))
-    if _repeats(words, status):
+    errors = parsed.errors if isinstance(parsed.errors, list) else [parsed.errors, parsed.error, parsed.message]
+    messages = (" ".join(text.split()) for error in errors[:_MOST] if (text := _text(error)))
+    message = "; ".join(dict.fromkeys(messages))
+    if _repeats(message, status):
         return ""
-    if holds(words, secrets):
+    if holds(message, secrets):
         return WITHHELD
-    words = _QUERY.sub("", _USER.sub("", words))
-    return words if len(words) <= LONGEST else f"{words[:LONGEST]}…"
+    message = _QUERY.sub("", _USER.sub("", message))
+    return message if len(message) <= LONGEST else f"{message[:LONGEST]}…"
 
 
 def _repeats(words: str, status: int) -> bool:
-    usual = next((each.phrase for each in HTTPStatus if each == status), "")
-    return words.casefold().removeprefix(str(status)).strip(" .:") in {"", usual.casefold()}
+    status_phrase = next((candidate.phrase for candidate in HTTPStatus if candidate == status), "")
+    return words.casefold().removeprefix(str(status)).strip(" .:") in {"", status_phrase.casefold()}
 
 
 def _text(error: Any) -> str:
@@ -67,30 +65,30 @@ def _text(error: Any) -> str:
 
 
 def holds(text: str, secrets: Collection[str]) -> bool:
-    """Whether a text from a server repeats one of some secrets, as it is or as a URL would have it."""
-    plain = percent_decoded(text) if "%" in text else text
-    return any(secret in text or secret in plain for secret in secrets)
+    """Check whether `text` contains any of `secrets`, literally or percent-encoded."""
+    decoded_text = percent_decoded(text) if "%" in text else text
+    return any(secret in text or secret in decoded_text for secret in secrets)
 
 
 def quoted(words: str) -> str:
-    """The words as they follow a sentence about the server; empty where it said nothing."""
+    """Format the server's message, if any, as a suffix for an error."""
     return f"; the server says “{words}”" if words else ""
 
 
 def beyond_not_found(words: str) -> str:
-    """What a server says of a 404 beyond that, which registries say with each of them."""
+    """Return the message unless it only says "not found"."""
     return "" if words.casefold().rstrip(".") in _NOTHING_MORE else words
 
 
 def unmistakable(secrets: Collection[str]) -> frozenset[str]:
-    """Those that are too long to stand in a text by chance, as a password that is a word may."""
+    """Select the secrets that are too long to occur in a text by chance."""
     return frozenset(secret for secret in secrets if len(secret) >= _UNMISTAKABLE)
 
 
 def secrets_of(headers: Mapping[str, str]) -> frozenset[str]:
-    """What of a request's headers no answer to it may repeat: the credentials, and the password in them."""
-    given = (value for name, value in headers.items() if name.lower() == "authorization")
-    return frozenset(secret for value in given for secret in _secrets(value) if secret)
+    """Return the credentials in the Authorization header, including a decoded Basic password."""
+    authorizations = (value for name, value in headers.items() if name.lower() == "authorization")
+    return frozenset(secret for value in authorizations for secret in _secrets(value) if secret)
 
 
 def _secrets(authorization: str) -> Iterator[str]:

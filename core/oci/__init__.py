@@ -1,1 +1,1 @@
-"""The OCI distribution protocol: what registries of container images and other artifacts speak."""
+"""A client for the OCI distribution protocol."""

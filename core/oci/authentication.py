@@ -1,8 +1,7 @@
-"""How we come in at one repository of a registry: anonymously at first, then by what the registry asks for.
+"""Authenticate to an OCI repository.
 
-The flow is the client's: a 401 names ways to authenticate; credentials are only looked up then; a token is good for one
-repository and is used until it expires. Credentials and tokens go to the registry and to a token server that may see
-them, and nowhere else.
+As in OpenTofu, requests are anonymous until a 401 challenge triggers the credential lookup. A token covers one
+repository and is reused until it expires. Credentials go only to the registry and to permitted token servers.
 """
 
 from __future__ import annotations
@@ -34,25 +33,24 @@ _CONFIGURE: Final = "add an oci_credentials block for {domain} to the CLI config
 
 
 def pull_scope(path: str) -> str:
-    """The scope of a token that lets its bearer read one repository."""
     return f"repository:{path}:pull"
 
 
 @dataclass(kw_only=True)
 class Access:
-    """What is known of the way in at one repository; shared by all who ask it."""
+    """Authentication state shared by all requests to one repository."""
 
     http: HttpClient
     base: httpx.URL
-    """The registry's `/v2/`."""
+    """The registry's `/v2/` URL."""
     repository: OciRepository
     scope: str
     """The minimum token scope. A challenge can add read actions, but never write actions or another repository."""
     lookup: OciCredentialsLookup
     token_hosts: frozenset[str]
-    """Hosts in comparison form, beside the registry's, that the operator lets see credentials for a token."""
+    """Additional normalised hosts that the user allows to receive credentials in exchange for a token."""
     now: Callable[[], float]
-    """Seconds on a clock that never goes back."""
+    """Returns monotonic time in seconds."""
     _header: str = field(default="", repr=False)
     _extra_actions: set[str] = field(default_factory=set)
     _good_until: float | None = None
@@ -60,54 +58,54 @@ class Access:
     _looked_up: bool = False
     _sent_from: str = ""
     _tried_from: str = ""
-    """The same of what a token server was sent and has not taken."""
+    """Origin of credentials that were sent to a token server, even if rejected."""
     _withheld_from: str = ""
     _lock: asyncio.Lock = field(default_factory=asyncio.Lock)
 
     @property
     def plain(self) -> bool:
-        """Whether the registry is spoken to over plain http, which is only done on this machine."""
+        """Whether the registry uses plain HTTP, which is allowed only on loopback."""
         return self.base.scheme == "http"
 
     @property
     def credentials(self) -> str:
-        """Where the credentials came from that were sent; `anonymous` while none were. Never a secret."""
+        """Where the sent credentials came from, or `anonymous`. Never a secret."""
         if self.http.tape.replays:
             return NOT_ASKED
         return self._sent_from or self._tried_from or ANONYMOUS
 
     def header(self) -> str:
-        """The Authorization to send, or the empty string: nothing was asked for yet, or the token has expired."""
+        """Return the Authorization value. Empty before the first challenge and after the token expires."""
         if self._good_until is not None and self.now() >= self._good_until:
             self._header, self._good_until = "", None
         return self._header
 
     def answers_for(self, url: str) -> bool:
-        """Whether a challenge from this URL is the registry's own; others are never answered."""
+        """Check that the URL belongs to the registry. Challenges from other hosts must be ignored."""
         try:
-            asked = httpx.URL(url)
+            parsed = httpx.URL(url)
         except httpx.InvalidURL:
             return False
-        return asked.scheme == self.base.scheme and host_of(asked) == host_of(self.base)
+        return parsed.scheme == self.base.scheme and host_of(parsed) == host_of(self.base)
 
     async def renewed(self, challenge: str, refused: str, *, stage: Stage) -> str:
-        """The Authorization that answers a challenge, after `refused` (or nothing, when empty) was sent in vain.
+        """Return a new Authorization value after `rejected_header`, which may be empty, was challenged.
 
-        Raises NoAnswerError when there is none, and what the lookup raises.
+        Raises NoAnswerError if authentication is impossible. Credential lookup errors propagate.
         """
         async with self._lock:
-            offered = challenges_in(challenge)
-            new_actions = self._find_read_actions(offered) - self._extra_actions
+            challenges = challenges_in(challenge)
+            new_actions = self._find_read_actions(challenges) - self._extra_actions
             self._extra_actions |= new_actions
             if self._header and self._header != refused and not new_actions:
-                return self._header  # somebody else was faster
+                return self._header  # another task has already authenticated
             self._header, self._good_until = "", None
-            for scheme in ("bearer", "basic"):  # a token is worth less to a thief than a password
-                for each in offered:
-                    if each.scheme == scheme:
-                        await self._answer(each, stage)
+            for scheme in ("bearer", "basic"):  # a leaked token does less harm than a leaked password
+                for candidate in challenges:
+                    if candidate.scheme == scheme:
+                        await self._answer(candidate, stage)
                         return self._header
-            raise self._no_way_in(offered, stage)
+            raise self._no_way_in(challenges, stage)
 
     def _find_read_actions(self, challenges: tuple[Challenge, ...]) -> set[str]:
         """Return the additional read actions that the challenges name for this repository."""
@@ -124,7 +122,7 @@ class Access:
         self._no_record_holds(self._header)
 
     def _no_record_holds(self, authorization: str) -> None:
-        """Whatever is sent, to the registry or to its token server, stays out of what is written down of answers."""
+        """Exclude these credentials from recorded responses."""
         for secret in secrets_of({"Authorization": authorization}):
             self.http.tape.sent(secret)
 
@@ -143,7 +141,7 @@ class Access:
 
     async def _credentials(self) -> OciCredential | None:
         if not self._looked_up:
-            # The client looks up by the name as written and sends to a host of exactly that name.
+            # OpenTofu looks up credentials by the configured name and sends them only to that exact host.
             if self.repository.domain == self.repository.host:
                 self._credential = await asyncio.to_thread(
                     self.lookup.lookup, self.repository.domain, self.repository.path
@@ -154,35 +152,35 @@ class Access:
     async def _token(self, challenge: Challenge, credential: OciCredential | None, stage: Stage) -> BearerToken:
         realm = self._realm(challenge, stage)
         self._withheld_from = ""
-        given = credential if credential is not None and credential.username else None
-        if given is not None and not may_see_credentials(realm, self.base, self.token_hosts):
-            given, self._withheld_from = None, host_of(realm)
+        login = credential if credential is not None and credential.username else None
+        if login is not None and not may_see_credentials(realm, self.base, self.token_hosts):
+            login, self._withheld_from = None, host_of(realm)
         request = TokenRequest(
             realm=realm,
             service=challenge.parameters.get("service", ""),
             scope=",".join([self.scope, *sorted(self._extra_actions)]),
             plain_secrets=self.plain,
         )
-        if given is not None:
-            self._no_record_holds(basic(given))
-            self._tried_from = given.origin
+        if login is not None:
+            self._no_record_holds(basic(login))
+            self._tried_from = login.origin
         try:
-            token = await fetch_token(self.http, request, given, stage=stage)
+            token = await fetch_token(self.http, request, login, stage=stage)
         except SourceError as error:
             if self._withheld_from and error.code == ProblemCode.CREDENTIALS_REQUIRED:
                 raise self._withheld(str(error), stage) from error
             raise
-        if given is not None:
-            self._sent_from = given.origin
+        if login is not None:
+            self._sent_from = login.origin
         return token
 
     def _realm(self, challenge: Challenge, stage: Stage) -> httpx.URL:
         realm = realm_url(challenge.parameters.get("realm", ""))
-        objection = "it is no URL" if realm is None else realm_objection(realm, self.base)
-        if realm is None or objection:
-            shown = "" if realm is None else f" “{redacted(realm)}”"
+        violation = "it is no URL" if realm is None else realm_objection(realm, self.base)
+        if realm is None or violation:
+            display_url = "" if realm is None else f" “{redacted(realm)}”"
             raise NoAnswerError(
-                f"{self.repository.domain} sends us to the token server{shown}, which is refused: {objection}",
+                f"{self.repository.domain} sends us to the token server{display_url}, which is refused: {violation}",
                 stage=stage,
                 code=ProblemCode.TOKEN_REALM_REFUSED,
                 hint="whoever runs the registry has to name a token server that can be asked safely",
@@ -190,7 +188,7 @@ class Access:
         return realm
 
     def refusal(self, status: int, said: str, *, stage: Stage) -> SourceError:
-        """What a 401 or 403 means that came although the registry's challenge was answered, or without one."""
+        """Build the error for a 401 or 403 that followed authentication or had no challenge."""
         domain = self.repository.domain
         if self._withheld_from:
             return self._withheld(said, stage)
@@ -247,10 +245,10 @@ class Access:
         )
 
     def _no_way_in(self, offered: tuple[Challenge, ...], stage: Stage) -> SourceError:
-        schemes = ", ".join(f"“{each.scheme[:40]}”" for each in offered)
-        how = f"only knows {schemes}" if schemes else "does not say how"
+        schemes = ", ".join(f"“{challenge.scheme[:40]}”" for challenge in offered)
+        detail = f"only knows {schemes}" if schemes else "does not say how"
         return NoAnswerError(
-            f"{self.repository.domain} requires authentication (401), but {how}",
+            f"{self.repository.domain} requires authentication (401), but {detail}",
             stage=stage,
             code=ProblemCode.AUTHENTICATION_UNKNOWN,
             hint="registries ask for Basic or Bearer; a proxy may answer in its place",

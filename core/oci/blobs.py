@@ -1,6 +1,6 @@
-"""Gets blobs: packages and layers into the package store, small ones (configurations) into memory.
+"""Download OCI blobs: packages and layers into the store, and configs into memory.
 
-A registry may lead to any other host for a blob; credentials for the registry do not go along.
+A registry may redirect a blob request to any host. Credentials are not forwarded.
 """
 
 from __future__ import annotations
@@ -25,25 +25,24 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redacted
 
 MAX_CONFIG: Final = 4 * 1024 * 1024
-"""Bytes of a configuration."""
 
 
 class Blob(Struct, frozen=True, kw_only=True):
-    """A blob of which is known what it is. Whether it has the digest that it was asked by is for the caller to see."""
+    """An inspected blob. The caller must compare its hash with the requested digest."""
 
     location: str
-    """Where the registry has it, without secrets."""
+    """The blob's redacted URL."""
     stored: KnownPackage
 
 
 class StoredBlob(Blob, frozen=True, kw_only=True):
-    """A blob that lies in the store."""
+    """A blob that was downloaded into the package store."""
 
     stored: StoredPackage
 
 
 class _ChallengedError(NoAnswerError):
-    """The registry answered 401 to a request for a blob."""
+    """A blob request returned 401."""
 
     def __init__(self, stream: PackageStream, stage: Stage) -> None:
         super().__init__(f"{stream.url} answered 401", stage=stage, code=ProblemCode.CHALLENGED)
@@ -53,7 +52,7 @@ class _ChallengedError(NoAnswerError):
 
 
 class Blobs:
-    """The blobs of one repository."""
+    """Fetches blobs from one repository."""
 
     def __init__(self, registries: Registries, access: Access, store: PackageStore) -> None:
         self._registries = registries
@@ -61,39 +60,38 @@ class Blobs:
         self._store = store.of_giver(f"OCI repository {access.repository}")
 
     async def fetch(self, descriptor: Descriptor, *, on_bytes: Callable[[int], None] = lambda _: None) -> StoredBlob:
-        """Bring a blob into the store; `on_bytes` gets the number of bytes so far.
+        """Download a blob, passing the running byte count to `on_bytes`.
 
-        Raises NoAnswerError when it could not be had; BadAnswerError when it does not have the size that the descriptor
-        says, or is too large for the store. Its digest is not compared, but only what has it stays in the
-        store.
+        Raises NoAnswerError if the download fails, and BadAnswerError if the size is wrong or too large. A digest
+        mismatch is not an error here, but such a blob is not cached.
         """
         digest = self._digest(descriptor, Stage.PACKAGE)
-        sent = self._access.header()
+        authorization = self._access.header()
         try:
-            stored = await self._download(digest, sent, descriptor.size, on_bytes)
+            stored = await self._download(digest, authorization, descriptor.size, on_bytes)
         except _ChallengedError as error:
             if not self._access.answers_for(error.url):
                 raise self._refused_elsewhere(error) from error
-            renewed = await self._access.renewed(error.challenge, sent, stage=Stage.PACKAGE)
-            if renewed == sent:
+            new_authorization = await self._access.renewed(error.challenge, authorization, stage=Stage.PACKAGE)
+            if new_authorization == authorization:
                 raise self._access.refusal(401, error.message, stage=Stage.PACKAGE) from error
-            stored = await self._again(digest, renewed, descriptor.size, on_bytes)
+            stored = await self._again(digest, new_authorization, descriptor.size, on_bytes)
         return StoredBlob(location=redacted(self._url(digest)), stored=stored)
 
     async def known(self, descriptor: Descriptor) -> Blob | None:
-        """What the store knows of a blob without asking the registry for its bytes, or None.
+        """Look up a blob in the cache. Raises BadAnswerError for an unsupported digest.
 
-        The descriptor's digest is what a client compares the bytes with, so it installs these or none; whether the
-        registry gives them out today stays open. Raises BadAnswerError for a digest of an unknown kind.
+        OpenTofu verifies the descriptor's digest, so it installs these bytes or nothing. A hit does not prove that the
+        registry still serves them.
         """
         digest = self._digest(descriptor, Stage.PACKAGE)
-        found = None if digest.zh is None else await self._store.find(digest.zh)
-        if found is None or found.size != descriptor.size:
+        cached = None if digest.zh is None else await self._store.find(digest.zh)
+        if cached is None or cached.size != descriptor.size:
             return None
-        return Blob(location=redacted(self._url(digest)), stored=found)
+        return Blob(location=redacted(self._url(digest)), stored=cached)
 
     async def examined(self, descriptor: Descriptor, *, on_bytes: Callable[[int], None] = lambda _: None) -> Blob:
-        """What a blob is: what is known of it will do, else it is fetched. Raises as `known` and `fetch` do."""
+        """Return the cached result or download the blob. Raises like `find_cached` and `fetch`."""
         url = self._url(self._digest(descriptor, Stage.PACKAGE))
 
         async def fetch() -> KnownPackage:
@@ -129,18 +127,18 @@ class Blobs:
     def _unsuccessful(self, stream: PackageStream, stage: Stage) -> SourceError:
         if stream.status == 401:
             return _ChallengedError(stream, stage)
-        said = sentence(stream.url, stream.status, stream.said)
+        detail = sentence(stream.url, stream.status, stream.said)
         if stream.status == 403 and self._access.answers_for(stream.url):
-            return self._access.refusal(403, said, stage=stage)
+            return self._access.refusal(403, detail, stage=stage)
         if stream.status in {404, 410}:
             return BadAnswerError(
-                f"{self._access.repository} names a blob that its registry does not have: {said}",
+                f"{self._access.repository} names a blob that its registry does not have: {detail}",
                 stage=stage,
                 code=ProblemCode.HTTP_STATUS,
                 hint="the registry is incomplete; ask who runs it",
             )
         return NoAnswerError(
-            said, stage=stage, code=ProblemCode.HTTP_STATUS, hint="try later, or tell whoever runs the registry"
+            detail, stage=stage, code=ProblemCode.HTTP_STATUS, hint="try later, or tell whoever runs the registry"
         )
 
     def _refused_elsewhere(self, error: _ChallengedError) -> SourceError:
@@ -155,9 +153,9 @@ class Blobs:
     async def read_small(
         self, descriptor: Descriptor, *, stage: Stage = Stage.METADATA, limit: int = MAX_CONFIG
     ) -> bytes:
-        """A small blob whose bytes have the digest and the size that the descriptor says.
+        """Read a small blob into memory and verify its digest and size.
 
-        Raises BadAnswerError when they do not or when it is too large, NoAnswerError when it could not be had.
+        Raises BadAnswerError on a mismatch or if it is too large, and NoAnswerError if the request fails.
         """
         digest = self._digest(descriptor, stage)
         if descriptor.size > limit:

@@ -1,4 +1,4 @@
-"""The repositories that a registry holds, where it offers a list of them (`_catalog`, an extension of Docker's)."""
+"""List a registry's repositories through Docker's `_catalog` extension."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redacted
 
 MAX_REPOSITORIES: Final = 100_000
-"""Names that a registry may list."""
 _NOT_OFFERED: Final = frozenset({404, 405, 501})
 
 
@@ -28,25 +27,25 @@ class _Page(msgspec.Struct):
 
 
 async def list_repositories(registries: Registries, domain: str) -> tuple[str, ...]:
-    """The paths of all repositories that the registry is willing to name, each once, in its order.
+    """Return the unique repository paths in the registry's order. The catalog may be incomplete.
 
-    Raises NotThereError when it does not offer such a list, as most public registries, NoAnswerError when it could not
-    be asked or refuses, BadAnswerError for an answer that cannot be used. A repository may be missing from it.
+    Raises NotThereError if there is no catalog, as on most public registries, NoAnswerError if the request fails, and
+    BadAnswerError for an invalid response.
     """
     access = registries.cataloguing(domain)
-    found: dict[str, None] = {}
+    paths: dict[str, None] = {}
 
-    def take(document: HttpDocument) -> None:
-        found.update(dict.fromkeys(name for name in _names_of(document, access) if len(name) <= MAX_NAME))
-        if len(found) > MAX_REPOSITORIES:
+    def add_page(document: HttpDocument) -> None:
+        paths.update(dict.fromkeys(name for name in _names_of(document, access) if len(name) <= MAX_NAME))
+        if len(paths) > MAX_REPOSITORIES:
             raise BadAnswerError(
                 f"{domain} names more than {MAX_REPOSITORIES} repositories, which is the limit",
                 stage=Stage.DISCOVERY,
                 code=ProblemCode.TOO_MANY_REPOSITORIES,
             )
 
-    await each_page(registries, access, f"{access.base}_catalog", take, stage=Stage.DISCOVERY)
-    return tuple(found)
+    await each_page(registries, access, f"{access.base}_catalog", add_page, stage=Stage.DISCOVERY)
+    return tuple(paths)
 
 
 def _names_of(document: HttpDocument, access: Access) -> list[str]:
@@ -66,10 +65,9 @@ def _names_of(document: HttpDocument, access: Access) -> list[str]:
 
 
 async def fitting_repositories(registries: Registries, names: RepositoryNames) -> tuple[OciRepository, ...]:
-    """The repositories that a template could lead to, by their names alone. Raises as `list_repositories` does.
+    """List the repositories whose names match a template.
 
-    Raises NotThereError, too, when the template does not lead to one registry or to none, so that there is nobody to
-    ask.
+    Raises like `list_repositories`, and NotThereError unless the template identifies exactly one registry.
     """
     try:
         domain = registry_of(names)

@@ -1,4 +1,4 @@
-"""Credentials for OCI registries, as whoever reads configurations hands them to the protocol."""
+"""The credential lookup interface for OCI registries."""
 
 from __future__ import annotations
 
@@ -8,31 +8,29 @@ from typing import Protocol
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OciCredential:
-    """A user name with a password, or an access token. Its representation holds no secret."""
+    """A username and password, or an access token. The repr omits secrets."""
 
     origin: str
-    """Where it came from (a kind and a file), for people; never a secret."""
+    """Where the credential was configured, for display. Never a secret."""
     username: str = field(default="", repr=False)
     password: str = field(default="", repr=False)
     access_token: str = field(default="", repr=False)
-    """Sent as it is where a registry asks for a token; the user name and the password are then not used."""
+    """Sent unchanged for a Bearer challenge, in place of the username and password."""
 
 
 class OciCredentialsLookup(Protocol):
     """Finds credentials for repositories."""
 
     def lookup(self, domain: str, repository: str) -> OciCredential | None:
-        """The credentials for the repository at this path of the registry `domain` (with its port), or None.
+        """Return the credentials for a repository, if any. `domain` includes the port.
 
-        It may block; it is called in a thread, at most once a repository, and only once the registry asks. May raise a
-        SourceError, which then ends what was asked.
+        Called in a thread after a challenge, at most once per repository. A SourceError aborts the request.
         """
         ...
 
 
 class NoCredentials:
-    """Knows none."""
+    """A lookup that never finds credentials."""
 
     def lookup(self, domain: str, repository: str) -> OciCredential | None:  # noqa: ARG002 - the protocol's
-        """None, whatever is asked for."""
         return None

@@ -1,4 +1,4 @@
-"""Index manifests and image manifests: the JSON documents by which registries name what belongs together."""
+"""Parse OCI index manifests, image manifests and image configs."""
 
 from __future__ import annotations
 
@@ -11,14 +11,13 @@ from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.platforms import Platform
 
 MAX_ENTRIES: Final = 1_000
-"""Manifests in an index, or layers in an image. Go knows fewer than fifty platforms, and images have 127 layers."""
+"""Per index or image. Go supports fewer than 50 platforms, and images have at most 127 layers."""
 MAX_TEXT: Final = 4_096
-"""Characters in one text."""
 MAX_SIZE: Final = 2**63 - 1
 
 
 class TargetPlatform(Struct, frozen=True, kw_only=True):
-    """The platform that a descriptor names."""
+    """A descriptor's `platform` object."""
 
     os: str
     architecture: str
@@ -27,10 +26,7 @@ class TargetPlatform(Struct, frozen=True, kw_only=True):
 
     @property
     def platform(self) -> Platform | None:
-        """The platform as the client has it: the variant does not count, an entry for one version of a system is none.
-
-        None also for what is no platform at all.
-        """
+        """The platform as OpenTofu reads it, ignoring the variant. None if invalid or tied to an OS version."""
         if self.os_version or not self.os or not self.architecture:
             return None
         if any("_" in part or part.split() != [part] for part in (self.os, self.architecture)):
@@ -39,21 +35,21 @@ class TargetPlatform(Struct, frozen=True, kw_only=True):
 
 
 class Descriptor(Struct, frozen=True, kw_only=True):
-    """What a document says of another document or of a blob. All of it is only what the registry says."""
+    """An unverified reference to a manifest or blob."""
 
     media_type: str
     digest: str
-    """As written; whether it is one is judged where it is used."""
+    """The raw value, which is validated on use."""
     size: int
     artifact_type: str = ""
     platform: TargetPlatform | None = None
     urls: tuple[str, ...] = ()
-    """Other places that are said to hold the bytes. Nobody asks there."""
+    """Alternative download URLs. These are never requested."""
     annotations: tuple[tuple[str, str], ...] = ()
 
 
 class IndexDocument(Struct, frozen=True, kw_only=True):
-    """A document that names manifests, usually one a platform."""
+    """An index manifest, usually with one entry per platform."""
 
     media_type: str
     artifact_type: str
@@ -61,14 +57,14 @@ class IndexDocument(Struct, frozen=True, kw_only=True):
 
 
 class ImageDocument(Struct, frozen=True, kw_only=True):
-    """A document that names a configuration and layers."""
+    """An image manifest, with a config and layers."""
 
     media_type: str
     artifact_type: str
     config: Descriptor | None
     layers: tuple[Descriptor, ...]
     subject: Descriptor | None = None
-    """What it says that it is about."""
+    """The manifest that this one claims to refer to."""
 
 
 class _Platform(msgspec.Struct):
@@ -91,7 +87,7 @@ class _Descriptor(msgspec.Struct):
 
 
 class _Manifest(msgspec.Struct):
-    """Members that nothing here asks for are listed for their types: the client reads them, or nothing at all."""
+    """Unused fields are declared because OpenTofu rejects a manifest in which they have the wrong type."""
 
     schemaVersion: int = 0  # noqa: N815 - the protocol's
     mediaType: str = ""  # noqa: N815 - the protocol's
@@ -119,20 +115,19 @@ class _Config(msgspec.Struct):
 
 
 class ImageConfig(Struct, frozen=True, kw_only=True):
-    """The configuration of a container image, as far as it matters here."""
+    """The relevant fields of a container image config."""
 
     platform: Platform | None
     labels: tuple[tuple[str, str], ...]
     diff_ids: tuple[str, ...]
-    """Digests of the layers once they are decompressed, lowest first."""
+    """Digests of the decompressed layers, base layer first."""
 
     def label(self, name: str) -> str | None:
-        """The value of a label, or None."""
         return dict(self.labels).get(name)
 
 
 def read_index(body: bytes) -> IndexDocument:
-    """Read an index manifest. Raises BodyError, also for an image manifest."""
+    """Parse an index manifest. Raises BodyError for anything else."""
     manifest = read_json(body, _Manifest, whole=True)
     if not manifest.manifests and (manifest.layers or manifest.config):
         raise BodyError("is an image manifest where an index manifest should be")
@@ -145,7 +140,7 @@ def read_index(body: bytes) -> IndexDocument:
 
 
 def read_image(body: bytes) -> ImageDocument:
-    """Read an image manifest. Raises BodyError, also for an index manifest."""
+    """Parse an image manifest. Raises BodyError for anything else."""
     manifest = read_json(body, _Manifest, whole=True)
     if manifest.manifests and not manifest.layers:
         raise BodyError("is an index manifest where an image manifest should be")
@@ -166,9 +161,9 @@ def read_config(body: bytes) -> ImageConfig:
     diff_ids = [] if config.rootfs is None else config.rootfs.diff_ids
     if len(diff_ids) > MAX_ENTRIES or len(labels) > MAX_ENTRIES:
         raise BodyError(f"has more than {MAX_ENTRIES} layers or labels, which is the limit")
-    named = TargetPlatform(os=config.os, architecture=config.architecture, os_version="", variant="")
+    target = TargetPlatform(os=config.os, architecture=config.architecture, os_version="", variant="")
     return ImageConfig(
-        platform=named.platform,
+        platform=target.platform,
         labels=tuple((name, value) for name, value in labels.items() if isinstance(value, str)),
         diff_ids=tuple(diff_ids),
     )

@@ -1,4 +1,4 @@
-"""What a registry's refusals mean: the list of errors in their bodies, and the status."""
+"""Interpret error responses from OCI registries."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.urls import redacted
 
 NOT_FOUND_CODES: Final = frozenset({"NAME_UNKNOWN", "NAME_INVALID"})
-"""Codes by which a registry says that it does not have a repository."""
+"""Error codes that mean the repository does not exist."""
 _LONGEST: Final = 200
 
 
 class RegistryError(Struct, frozen=True, kw_only=True):
-    """One error of an answer: hostile text."""
+    """An untrusted entry from a response's `errors` list."""
 
     code: str
     message: str
@@ -35,7 +35,7 @@ class _Body(msgspec.Struct):
 
 
 def errors_in(body: bytes) -> tuple[RegistryError, ...]:
-    """The errors that a body lists; none where it is no such list."""
+    """Return the body's `errors`, or nothing if it cannot be parsed."""
     try:
         errors = read_json(body, _Body).errors
     except BodyError:
@@ -44,19 +44,18 @@ def errors_in(body: bytes) -> tuple[RegistryError, ...]:
 
 
 def status_in_words(document: HttpDocument) -> str:
-    """What an answer said, as a sentence without its end: place, status, the registry's own words."""
     return sentence(redacted(document.url), document.status, document.said)
 
 
 def sentence(url: str, status: int, said: str) -> str:
-    """The same for an answer of which only parts are known; `url` and what it `said` without secrets."""
+    """Describe a response for an error message. The arguments must already be redacted."""
     return f"{url} answered {status} {phrase(status)}".rstrip() + quoted(said)
 
 
 def is_not_found(document: HttpDocument) -> bool:
-    """Whether a refusal to list tags means that the repository is not there, by the client's rule.
+    """Check whether a failed tag listing means that the repository does not exist, using OpenTofu's rule.
 
-    A 404 whose body lists other errors is not: a proxy or a broken registry may say so of anything.
+    A 404 that lists other errors does not qualify, because it may come from a proxy or a broken registry.
     """
     errors = errors_in(document.body)
     if any(error.code in NOT_FOUND_CODES for error in errors):

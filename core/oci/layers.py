@@ -1,7 +1,7 @@
-"""Reads the layers of an image from the files they lie in, and hashes the tree that they make.
+"""Read an image's layers from disk and hash the resulting file tree.
 
-Every layer is held against its digest once more while it is read, since other processes may write to the store, and
-against the digest that the image's configuration gives of its decompressed bytes.
+Each layer's digest is verified again while reading, because other processes can write to the store. Its decompressed
+content is verified against the image config.
 """
 
 from __future__ import annotations
@@ -25,44 +25,45 @@ from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.oci_references import Digest
 
 MAX_LAYERS: Final = 127
-"""As container runtimes have it."""
+"""The limit in container runtimes."""
 _READ: Final = 64 * 1024
 _HINT: Final = "ask who made this image"
 _OVER_BUDGET: Final = {OddityCode.RATIO: ArchiveFault.RATIO, OddityCode.TOO_LARGE: ArchiveFault.TOO_LARGE}
 
 
 class Layer(Struct, frozen=True, kw_only=True):
-    """One layer as it lies on disk."""
-
     path: Path
     digest: Digest
-    """Of the file."""
+    """Digest of the file."""
     compressed: bool
     diff_id: Digest | None
-    """Of the decompressed bytes, by the image's configuration; None where it names none."""
+    """Digest of the decompressed content, if the image config has one."""
 
 
 def inspect_layers(
     layers: Sequence[Layer], *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
 ) -> TreeFacts:
-    """Hash the tree that the layers make, the lowest first. Blocks: call it in a thread.
+    """Apply the layers, base first, and hash the tree. This blocks, so call it in a thread.
 
-    Raises ArchiveError when a layer is not what its digests say, cannot be read, holds what a package cannot hold or
-    more than the limits, or when `stop` said so in the middle.
+    Raises ArchiveError for a digest mismatch, an unreadable layer, an invalid entry or an exceeded limit, or if `stop`
+    returns true.
     """
-    bounds = limits or ArchiveLimits()
+    effective_limits = limits or ArchiveLimits()
     if len(layers) > MAX_LAYERS:
         raise ArchiveError(
             f"the image has {len(layers)} layers; the limit is {MAX_LAYERS}", code=ArchiveFault.TOO_MANY_LAYERS
         )
     budget = UnpackBudget(
-        max_size=bounds.unpacked_size, max_ratio=bounds.ratio, ratio_floor=bounds.ratio_floor, stop=stop
+        max_size=effective_limits.unpacked_size,
+        max_ratio=effective_limits.ratio,
+        ratio_floor=effective_limits.ratio_floor,
+        stop=stop,
     )
     tree = FileTree()
-    room = _Room(members=bounds.members, names=bounds.directory_size)
+    entry_budget = _Room(members=effective_limits.members, names=effective_limits.directory_size)
     try:
         for layer in layers:
-            tree.add_layer(_entries(layer, budget, room))
+            tree.add_layer(_entries(layer, budget, entry_budget))
         return facts_of(tree)
     except MemberError as error:
         raise ArchiveError(
@@ -78,34 +79,36 @@ def inspect_layers(
 
 @dataclass(kw_only=True)
 class _Room:
-    """What the layers of an image may still hold together."""
+    """The remaining budget for entries across all layers."""
 
     members: int
     names: int
-    """Bytes of all names and of what links lead to: a small layer decompresses to many long ones."""
+    """Bytes of names and link targets. A small layer can expand to many long names."""
 
     def take(self, entry: TarEntry) -> None:
-        """Count an entry. Raises ArchiveError where there is no room for it."""
+        """Count an entry. Raises ArchiveError if the budget is exceeded."""
         self.members -= 1
         self.names -= len(entry.name) + len(entry.target)
         if self.members < 0 or self.names < 0:
-            what = "more entries" if self.members < 0 else "longer names together"
-            raise ArchiveError(f"the image holds {what} than the limit", code=ArchiveFault.TOO_MANY_MEMBERS, hint=_HINT)
+            quantity = "more entries" if self.members < 0 else "longer names together"
+            raise ArchiveError(
+                f"the image holds {quantity} than the limit", code=ArchiveFault.TOO_MANY_MEMBERS, hint=_HINT
+            )
 
 
 def _entries(layer: Layer, budget: UnpackBudget, room: _Room) -> list[TarEntry]:
-    """The entries of a layer, once all its bytes were read and match their digests."""
-    found: list[TarEntry] = []
+    """Read a whole layer and verify its digests before returning its entries."""
+    entries: list[TarEntry] = []
     with _LayerBytes(layer, budget) as source:
         for entry in entries_of(source):
             room.take(entry)
-            found.append(entry)
+            entries.append(entry)
         source.finish()
-    return found
+    return entries
 
 
 class _LayerBytes:
-    """The decompressed bytes of a layer, counted and hashed while they are read."""
+    """Decompresses a layer, counting and hashing the bytes as they are read."""
 
     def __init__(self, layer: Layer, budget: UnpackBudget) -> None:
         self._layer = layer
@@ -124,11 +127,10 @@ class _LayerBytes:
         self._file.close()
 
     def read(self, size: int) -> bytes:
-        """Exactly `size` bytes, or fewer at the end."""
         return self._reader.read(size)
 
     def finish(self) -> None:
-        """Read what is left, and hold everything against the digests. Raises ArchiveError when they do not match."""
+        """Read the remainder and verify both digests. Raises ArchiveError on a mismatch."""
         while self._next():
             pass
         if self._stored.hexdigest() != self._layer.digest.value:
@@ -145,13 +147,13 @@ class _LayerBytes:
             )
 
     def _next(self) -> bytes:
-        piece = next(self._pieces, b"")
-        self._budget.spend(len(piece))
-        self._plain.update(piece)
-        return piece
+        chunk = next(self._pieces, b"")
+        self._budget.spend(len(chunk))
+        self._plain.update(chunk)
+        return chunk
 
     def _raw(self) -> Iterator[bytes]:
-        while piece := self._file.read(_READ):
-            self._budget.consumed += len(piece)
-            self._stored.update(piece)
-            yield piece
+        while chunk := self._file.read(_READ):
+            self._budget.consumed += len(chunk)
+            self._stored.update(chunk)
+            yield chunk

@@ -1,4 +1,4 @@
-"""Gets manifests by tag and by digest, and holds every one against its digest, its size and its media type."""
+"""Fetch manifests by tag or digest, and verify their digest, size and media type."""
 
 from __future__ import annotations
 
@@ -17,51 +17,49 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redacted
 
 MAX_MANIFEST: Final = 5 * 1024 * 1024 - 1
-"""Bytes. The client says 4 MiB, but counts in whole MiB and refuses from five on."""
+"""OpenTofu reports a 4 MiB limit, but rounds down to whole MiB and so accepts anything below 5 MiB."""
 _LONGEST_TYPE: Final = 200
 _DIGEST_HEADER: Final = "docker-content-digest"
 _HEAD_REFUSED: Final = frozenset({400, 405, 501})
-"""Statuses by which servers say that they do not know the method HEAD."""
 
 
 class ResolvedTag(Struct, frozen=True, kw_only=True):
-    """What a tag led to at one moment."""
+    """The manifest that a tag pointed to when it was resolved."""
 
     media_type: str
     digest: Digest
     size: int
     content: Manifest | None = None
-    """The manifest itself, where it had to be asked for to learn its digest."""
+    """The manifest, if it had to be downloaded to determine the digest."""
     client_refusal: str = ""
-    """Why the client, which needs the answer to a HEAD request, could not resolve the tag."""
+    """Why OpenTofu, which relies on a HEAD request, could not resolve the tag."""
 
     @property
     def descriptor(self) -> Descriptor:
-        """The same as a descriptor, to get the manifest by."""
         return Descriptor(media_type=self.media_type, digest=str(self.digest), size=self.size)
 
 
 class Manifest(Struct, frozen=True, kw_only=True):
-    """A manifest whose bytes have the digest that it was asked by."""
+    """A manifest whose body matches `digest`."""
 
     url: str
-    """Without its secrets."""
+    """Redacted."""
     media_type: str
     digest: Digest
     body: bytes
 
 
 class Manifests:
-    """The manifests of one repository."""
+    """Fetches manifests from one repository."""
 
     def __init__(self, registries: Registries, access: Access) -> None:
         self._registries = registries
         self._access = access
 
     async def resolve(self, tag: str, *, stage: Stage = Stage.INDEX) -> ResolvedTag:
-        """Ask what a tag leads to now. It may lead elsewhere the moment after; nothing in a registry prevents that.
+        """Resolve a tag. Tags are mutable, so the result may become stale immediately.
 
-        Raises NotThereError when there is no such tag, NoAnswerError and BadAnswerError as asking does.
+        Raises NotThereError if the tag does not exist, and NoAnswerError or BadAnswerError if the request fails.
         """
         document = await self._ask(tag, ACCEPTED, method="HEAD", stage=stage)
         if document.status == 404:
@@ -81,16 +79,16 @@ class Manifests:
         return ResolvedTag(media_type=document.media_type, digest=self._digest(digest, stage), size=int(length))
 
     async def _by_content(self, tag: str, why: str, stage: Stage) -> ResolvedTag:
-        """What a tag leads to, from the manifest itself, since the registry does not say without it."""
+        """Resolve a tag by downloading its manifest, for registries with incomplete HEAD support."""
         document = await self._ask(tag, ACCEPTED, stage=stage)
         if document.status == 404:
             raise NotThereError(f"{self._access.repository} has no tag {tag}", stage=stage)
         if document.status != 200:
             raise unsuccessful(document, self._access, stage=stage)
         digest = Digest.of(document.body)
-        stated = document.headers.get(_DIGEST_HEADER, "")
-        if stated:
-            digest = self._digest(stated, stage)
+        header_digest = document.headers.get(_DIGEST_HEADER, "")
+        if header_digest:
+            digest = self._digest(header_digest, stage)
             self._check_digest(document, digest, stage)
         manifest = Manifest(
             url=redacted(document.url), media_type=document.media_type, digest=digest, body=document.body
@@ -104,10 +102,10 @@ class Manifests:
         )
 
     async def get(self, descriptor: Descriptor, *, stage: Stage) -> Manifest:
-        """The manifest that a descriptor names.
+        """Fetch the manifest for a descriptor.
 
-        Raises BadAnswerError when it is too large, when it does not have the digest, the size or the media type that
-        the descriptor says, or when the registry does not have it; NoAnswerError when it could not be asked for.
+        Raises BadAnswerError if it is missing, too large or does not match the descriptor, and NoAnswerError if the
+        request fails.
         """
         digest = self._digest(descriptor.digest, stage)
         if descriptor.size > MAX_MANIFEST:
@@ -127,9 +125,9 @@ class Manifests:
         return Manifest(url=redacted(document.url), media_type=document.media_type, digest=digest, body=document.body)
 
     async def tagged(self, tag: str, *, accept: str, limit: int, stage: Stage) -> Manifest | None:
-        """What a tag leads to, whatever its digest; None when there is no such tag.
+        """Fetch a tag's manifest without verifying a digest, or return None if the tag does not exist.
 
-        Raises BadAnswerError and NoAnswerError as asking does.
+        Raises BadAnswerError or NoAnswerError if the request fails.
         """
         url = f"{self._access.base}{self._access.repository.path}/manifests/{tag}"
         document = await self._registries.ask(self._access, url, stage=stage, limit=limit, headers={"Accept": accept})
@@ -185,10 +183,10 @@ class Manifests:
     def _check_digest(self, document: HttpDocument, digest: Digest, stage: Stage) -> None:
         if Digest.of(document.body, digest.algorithm) != digest:
             raise self._mismatch(f"manifest content does not match digest {digest}", stage)
-        stated = document.headers.get(_DIGEST_HEADER, "")
-        if stated and stated != str(digest):
+        header_digest = document.headers.get(_DIGEST_HEADER, "")
+        if header_digest and header_digest != str(digest):
             raise self._mismatch(
-                f"the registry says that the manifest {digest} has the digest {stated[:_LONGEST_TYPE]}", stage
+                f"the registry says that the manifest {digest} has the digest {header_digest[:_LONGEST_TYPE]}", stage
             )
 
     def _mismatch(self, what: str, stage: Stage) -> SourceError:

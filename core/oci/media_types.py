@@ -1,4 +1,4 @@
-"""The media and artifact types that OpenTofu's packages and container images have in OCI registries."""
+"""Media and artifact types of OpenTofu packages and container images."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ MODULE: Final = "application/vnd.opentofu.modulepkg"
 ZIP_LAYER: Final = "archive/zip"
 
 INDEXES: Final = frozenset({OCI_INDEX, DOCKER_LIST})
-"""Documents that name one manifest for each platform."""
+"""Media types that list one manifest per platform."""
 IMAGES: Final = frozenset({OCI_MANIFEST, DOCKER_MANIFEST})
-"""Documents that name the layers of one image."""
+"""Media types that list the layers of one image."""
 ACCEPTED: Final = f"{DOCKER_MANIFEST}, {DOCKER_LIST}, {OCI_MANIFEST}, {OCI_INDEX}, {OCI_ARTIFACT}"
-"""What a tag may lead to, for an Accept header; the same as the client's."""
+"""The Accept header that OpenTofu sends to resolve a tag."""
 CONFIGS: Final = frozenset(
     {"application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json"}
 )
-"""Configurations of container images, which can hold labels."""
+"""Container image configs, which can have labels."""
 TAR_LAYERS: Final = frozenset(
     {"application/vnd.oci.image.layer.v1.tar", "application/vnd.docker.image.rootfs.diff.tar"}
 )

@@ -1,4 +1,4 @@
-"""Lists that a registry gives out in pages, each of which leads to the next by a `Link` header (RFC 8288)."""
+"""Follow `Link` header pagination (RFC 8288)."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import redacted, resolved
 
 MAX_PAGES: Final = 1_000
-"""Pages of one list: a registry could lead in a circle."""
+"""Guards against endless pagination."""
 MAX_PAGE: Final = 8 * 1024 * 1024
-"""Bytes of one page. Ten thousand tags have some two hundred thousand."""
+"""Ten thousand tags take about 200 kB."""
 MAX_SECONDS: Final = 120.0
-"""For all pages of one list together."""
+"""Total time allowed for all pages of a list."""
 _LINK: Final = re.compile(r"\s*<([^>]*)>((?:[^,\"]|\"[^\"]*\")*)(?:,|$)")
 _RELATION: Final = re.compile(r";\s*rel\s*=\s*(?:\"([^\"]*)\"|([^\s;,]+))", re.IGNORECASE)
 
@@ -37,28 +37,28 @@ async def each_page(
     limit: int = MAX_PAGE,
     headers: Mapping[str, str] | None = None,
 ) -> None:
-    """Hand the pages of a list to `take`, from its first one on. A page whose status is not 200 is the last one.
+    """Pass each page to `on_page`, stopping after one whose status is not 200.
 
-    Raises BadAnswerError for a link to another host, in a circle or without end; NoAnswerError when a page, or all of
-    them together, took too long; and what asking and `take` raise.
+    Raises BadAnswerError for a link to another host, a loop or too many pages, and NoAnswerError on timeout. Request
+    and callback errors propagate.
     """
     most = most or MAX_PAGES
     loop = asyncio.get_running_loop()
-    end = loop.time() + MAX_SECONDS
+    deadline = loop.time() + MAX_SECONDS
     seen: set[str] = set()
-    following: str | None = url
-    while following is not None:
-        if following in seen:
-            raise _endless(following, "leads in a circle", ProblemCode.LINK_LOOP, stage)
-        seen.add(following)
+    next_url: str | None = url
+    while next_url is not None:
+        if next_url in seen:
+            raise _endless(next_url, "leads in a circle", ProblemCode.LINK_LOOP, stage)
+        seen.add(next_url)
         if len(seen) > most:
             raise _endless(url, f"has more than {most} pages, which is the limit", ProblemCode.TOO_MANY_PAGES, stage)
-        asked = registries.ask(access, following, stage=stage, limit=limit, headers=headers)
-        document = await _page(asked, following, end - loop.time(), stage)
+        request = registries.ask(access, next_url, stage=stage, limit=limit, headers=headers)
+        document = await _page(request, next_url, deadline - loop.time(), stage)
         take(document)
         if document.status != 200:
             return
-        following = _next(document, access, stage)
+        next_url = _next(document, access, stage)
 
 
 async def _page(asked: Awaitable[HttpDocument], url: str, seconds: float, stage: Stage) -> HttpDocument:
@@ -94,14 +94,14 @@ def _next(document: HttpDocument, access: Access, stage: Stage) -> str | None:
 
 
 def next_link(header: str) -> str | None:
-    """The target of the first link that leads to a next page; a link that names no relation counts as one."""
-    at = 0
-    while match := _LINK.match(header, at):
+    """Return the first link with `rel="next"` or with no relation."""
+    offset = 0
+    while match := _LINK.match(header, offset):
         relation = _RELATION.search(match[2])
         names = ["next"] if relation is None else (relation[1] or relation[2] or "").lower().split()
         if "next" in names:
             return match[1]
-        at = match.end()
+        offset = match.end()
     return None
 
 

@@ -1,7 +1,6 @@
-"""What a registry wants before it answers, where it may send us for a token, and whether credentials may go there.
+"""Parse `WWW-Authenticate` challenges (RFC 9110, section 11.6.1) and validate token server URLs.
 
-A registry names its token server itself, so whoever controls a registry's answers could name any place. What it wants
-stands in its `WWW-Authenticate` header (RFC 9110, section 11.6.1).
+The registry chooses its token server, so an attacker who controls its responses could specify any URL.
 """
 
 from __future__ import annotations
@@ -22,11 +21,11 @@ KNOWN_TOKEN_HOSTS: Final[Mapping[str, frozenset[str]]] = MappingProxyType(
         "registry.gitlab.com": frozenset({"gitlab.com"}),
     }
 )
-"""Public registries whose token server is another host of the same service, which its documentation names."""
+"""Public registries with a documented token server on a different host."""
 
 
 MAX_LENGTH: Final = 16 * 1024
-"""Characters of the header that are looked at."""
+"""The header is truncated to this length."""
 MAX_CHALLENGES: Final = 20
 _WORD: Final = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"
 _BLANK_OR_COMMA: Final = re.compile(r"[\s,]*")
@@ -37,7 +36,7 @@ _ESCAPED: Final = re.compile(r"\\(.)")
 
 
 def realm_url(text: str) -> httpx.URL | None:
-    """The realm as a URL, or None for what is none."""
+    """Return the realm's URL, or None if it is invalid."""
     if len(text) > LONGEST_URL:
         return None
     try:
@@ -47,10 +46,10 @@ def realm_url(text: str) -> httpx.URL | None:
 
 
 def realm_objection(realm: httpx.URL, registry: httpx.URL) -> str:
-    """Why no token may be asked for there, or the empty string.
+    """Return the reason to reject a token server, or an empty string.
 
-    Plain http is for a registry that itself is spoken to over plain http on this machine. A registry that anyone may
-    run must not lead us to a server inside this machine or this network.
+    Plain HTTP requires a plain HTTP registry on loopback. A public registry must not direct requests to this machine or
+    a private network.
     """
     if realm.scheme not in ("https", "http"):
         return f"its scheme “{realm.scheme[:20]}” is not https" if realm.scheme else "it is not absolute"
@@ -68,12 +67,9 @@ def realm_objection(realm: httpx.URL, registry: httpx.URL) -> str:
 
 
 def may_see_credentials(realm: httpx.URL, registry: httpx.URL, allowed: frozenset[str]) -> bool:
-    """Whether the registry's credentials may go to the token server: same host and port, or one that is vouched for.
-
-    `allowed` are hosts in comparison form that the operator named.
-    """
-    host, own = host_of(realm), host_of(registry)
-    return host == own or host in allowed or host in KNOWN_TOKEN_HOSTS.get(own, frozenset())
+    """Check that the token server is the registry itself, a well-known one, or among the user's `allowed` hosts."""
+    host, registry_host = host_of(realm), host_of(registry)
+    return host == registry_host or host in allowed or host in KNOWN_TOKEN_HOSTS.get(registry_host, frozenset())
 
 
 def _is_private(host: str) -> bool:
@@ -82,33 +78,30 @@ def _is_private(host: str) -> bool:
 
 
 class Challenge(Struct, frozen=True, kw_only=True):
-    """One way to authenticate that a server offers."""
+    """An authentication scheme offered by a server."""
 
     scheme: str
     """In lower case, such as `basic` or `bearer`."""
     parameters: Mapping[str, str]
-    """Names in lower case; of one that comes twice the first counts."""
+    """Keyed by lower-case name. The first occurrence of a duplicate wins."""
 
 
 def challenges_in(header: str) -> tuple[Challenge, ...]:
-    """The challenges of a header, in its order; several headers joined by commas are one.
-
-    Reading ends where the header can no longer be understood: what came before it counts.
-    """
+    """Parse the challenges of one or more comma-joined headers, stopping at the first syntax error."""
     text = header[:MAX_LENGTH]
-    found: list[Challenge] = []
-    at = _skip(text, 0)
-    while at < len(text) and len(found) < MAX_CHALLENGES:
-        match = _SCHEME.match(text, at)
+    challenges: list[Challenge] = []
+    offset = _skip(text, 0)
+    while offset < len(text) and len(challenges) < MAX_CHALLENGES:
+        match = _SCHEME.match(text, offset)
         if match is None:
             break
-        parameters, at = _parameters(text, match.end())
-        found.append(Challenge(scheme=match[1].lower(), parameters=MappingProxyType(parameters)))
-    return tuple(found)
+        parameters, offset = _parameters(text, match.end())
+        challenges.append(Challenge(scheme=match[1].lower(), parameters=MappingProxyType(parameters)))
+    return tuple(challenges)
 
 
 def _parameters(text: str, at: int) -> tuple[dict[str, str], int]:
-    """The parameters that follow a scheme, and where the next challenge begins."""
+    """Return a scheme's parameters and the offset of the next challenge."""
     parameters: dict[str, str] = {}
     if match := _SINGLE.match(text, at):
         return parameters, _skip(text, match.end())

@@ -1,7 +1,7 @@
-"""What lies beside a document of a registry: asked for in all places where it can be, each of which may hide some.
+"""Find the artifacts, such as signatures, that are attached to a manifest.
 
-Source: OCI Distribution Specification 1.1, "Listing Referrers" and "Referrers Tag Schema"; the tag `.sig` is cosign's
-older layout. That nothing is found proves nothing: a registry can hide whatever it likes.
+This queries the referrers API and the referrers tag (OCI Distribution Specification 1.1), and cosign's legacy `.sig`
+tag, because each may be incomplete. An empty result proves nothing: a registry can hide referrers.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.problem_codes import ProblemCode
 
 MAX_LIST: Final = 1024 * 1024
-"""Bytes of a list, and of a manifest in it."""
+"""Applies to the list and to each manifest in it."""
 MAX_PAGES: Final = 16
 MAX_REFERRERS: Final = 64
-"""Documents beside one index that are looked at."""
+"""Maximum referrers inspected per index."""
 MAX_LAYERS: Final = 64
 _ALGORITHM: Final = 32
 _VALUE: Final = 64
-"""Characters of an algorithm and of a digest that are written into the tag of a list."""
+"""The referrers tag schema truncates the algorithm and the digest to these lengths."""
 _NO_SUCH_API: Final = frozenset({404, 405, 406, 501})
 _LED_AWAY: Final = frozenset(
     {ProblemCode.REDIRECT_REFUSED, ProblemCode.REDIRECT_BROKEN, ProblemCode.TOO_MANY_REDIRECTS, ProblemCode.URL_REFUSED}
@@ -41,11 +41,11 @@ _LED_AWAY: Final = frozenset(
 _API: Final = "the registry's list of referrers"
 
 Wanted = Callable[[Descriptor], int]
-"""How many bytes a layer may have to be fetched; 0 for one that nobody wants."""
+"""Returns the maximum size to fetch for a layer, or 0 to skip it."""
 
 
 class LayerBeside(Struct, frozen=True, kw_only=True):
-    """One layer that lies beside a document: its bytes have the digest that its manifest says."""
+    """A referrer's layer, verified against the digest in its manifest."""
 
     media_type: str
     annotations: tuple[tuple[str, str], ...]
@@ -54,11 +54,11 @@ class LayerBeside(Struct, frozen=True, kw_only=True):
 
 
 class Beside(Struct, frozen=True, kw_only=True):
-    """What was found beside a document."""
+    """The result of a referrer search."""
 
     layers: tuple[LayerBeside, ...]
     gaps: tuple[str, ...]
-    """Where nobody could look, and what was listed wrongly; sentences. While there are any, absence means nothing."""
+    """Messages about failed lookups and invalid entries. If there are any, `layers` may be incomplete."""
 
 
 class _Listed(Struct, frozen=True, kw_only=True):
@@ -67,7 +67,7 @@ class _Listed(Struct, frozen=True, kw_only=True):
 
 
 class Referrers:
-    """What lies beside the documents of one repository."""
+    """Finds referrers in one repository."""
 
     def __init__(self, registries: Registries, access: Access, manifests: Manifests, blobs: Blobs) -> None:
         self._registries = registries
@@ -76,23 +76,23 @@ class Referrers:
         self._blobs = blobs
 
     async def beside(self, digest: Digest, wanted: Wanted) -> Beside:
-        """Every wanted layer of every document that is said to be about this one. Raises nothing of a registry's."""
+        """Fetch the selected layers of all referrers of `digest`. Registry errors are returned as gaps."""
         gaps: list[str] = []
         listed = [*await self._by_api(digest, gaps), *await self._by_tag(digest, gaps)]
         referrers: dict[str, _Listed] = {}
-        for each in listed:
-            referrers.setdefault(each.descriptor.digest, each)
+        for referrer in listed:
+            referrers.setdefault(referrer.descriptor.digest, referrer)
         if len(referrers) > MAX_REFERRERS:
             gaps.append(f"there are {len(referrers)} referrers of {digest}; the limit is {MAX_REFERRERS}")
-        chosen = list(referrers.values())[:MAX_REFERRERS]
+        selected = list(referrers.values())[:MAX_REFERRERS]
         images = [await self._old_tag(digest, gaps)]
-        images += await asyncio.gather(*(self._referrer(each, digest, gaps) for each in chosen))
+        images += await asyncio.gather(*(self._referrer(referrer, digest, gaps) for referrer in selected))
         return Beside(layers=tuple(await self._layers(images, wanted, gaps)), gaps=tuple(dict.fromkeys(gaps)))
 
     async def _by_api(self, digest: Digest, gaps: list[str]) -> list[_Listed]:
-        found: list[_Listed] = []
+        referrers: list[_Listed] = []
 
-        def take(page: HttpDocument) -> None:
+        def add_page(page: HttpDocument) -> None:
             if page.status != 200:
                 if page.status not in _NO_SUCH_API and self._access.answers_for(page.url):
                     raise unsuccessful(page, self._access, stage=Stage.METADATA)
@@ -100,8 +100,8 @@ class Referrers:
             try:
                 entries = read_index(page.body).manifests
             except BodyError:
-                return  # a web page, or whatever else a server has where it does not know the API
-            found.extend(_Listed(descriptor=entry, found_at=_API) for entry in entries)
+                return  # a server without this API may return a web page
+            referrers.extend(_Listed(descriptor=entry, found_at=_API) for entry in entries)
 
         url = f"{self._access.base}{self._access.repository.path}/referrers/{digest}"
         try:
@@ -109,7 +109,7 @@ class Referrers:
                 self._registries,
                 self._access,
                 url,
-                take,
+                add_page,
                 stage=Stage.METADATA,
                 most=MAX_PAGES,
                 limit=MAX_LIST,
@@ -118,10 +118,10 @@ class Referrers:
         except SourceError as error:
             if error.code not in _LED_AWAY:
                 gaps.append(f"{_API} of {digest} could not be asked: {error.message}")
-        return found
+        return referrers
 
     async def _by_tag(self, digest: Digest, gaps: list[str]) -> list[_Listed]:
-        """The list that pushing clients keep under a tag where the registry has no API for it."""
+        """Read the fallback tag that publishers maintain on registries without the referrers API."""
         tag = f"{digest.algorithm[:_ALGORITHM]}-{digest.value[:_VALUE]}"
         manifest = await self._tagged(tag, OCI_INDEX, gaps)
         if manifest is None:
@@ -149,49 +149,49 @@ class Referrers:
         descriptor = listed.descriptor
         if descriptor.media_type != OCI_MANIFEST:
             return None
-        shown = descriptor.digest[:_VALUE]
+        short_digest = descriptor.digest[:_VALUE]
         if descriptor.size > MAX_LIST:
-            gaps.append(f"the referrer {shown} has {descriptor.size} bytes; the limit is {MAX_LIST}")
+            gaps.append(f"the referrer {short_digest} has {descriptor.size} bytes; the limit is {MAX_LIST}")
             return None
         try:
             manifest = await self._manifests.get(descriptor, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(f"the referrer {shown} could not be had: {error.message}")
+            gaps.append(f"the referrer {short_digest} could not be had: {error.message}")
             return None
-        read = _image(manifest, f"{listed.found_at}, manifest {manifest.digest}", gaps)
-        about = None if read is None or read[0].subject is None else read[0].subject.digest
-        if read is not None and about != str(digest):
+        image = _image(manifest, f"{listed.found_at}, manifest {manifest.digest}", gaps)
+        subject = None if image is None or image[0].subject is None else image[0].subject.digest
+        if image is not None and subject != str(digest):
             gaps.append(
-                f"{shown} is listed for {digest} and says that it is about {(about or 'nothing')[: _VALUE * 2]}"
+                f"{short_digest} is listed for {digest} and says that it is about {(subject or 'nothing')[: _VALUE * 2]}"
             )
-        return read
+        return image
 
     async def _layers(
         self, images: Iterable[tuple[ImageDocument, str] | None], wanted: Wanted, gaps: list[str]
     ) -> list[LayerBeside]:
-        named = list(_wanted_layers(images, wanted))
-        if len(named) > MAX_LAYERS:
-            gaps.append(f"there are {len(named)} layers with signatures; the limit is {MAX_LAYERS}")
-        chosen = named[:MAX_LAYERS]
+        candidates = list(_wanted_layers(images, wanted))
+        if len(candidates) > MAX_LAYERS:
+            gaps.append(f"there are {len(candidates)} layers with signatures; the limit is {MAX_LAYERS}")
+        selected = candidates[:MAX_LAYERS]
         bodies: dict[str, bytes | None] = {}
-        for layer, _, limit in chosen:
+        for layer, _, limit in selected:
             if layer.digest not in bodies:
                 bodies[layer.digest] = await self._body(layer, limit, gaps)
         return [
             LayerBeside(media_type=layer.media_type, annotations=layer.annotations, body=body, found_at=found_at)
-            for layer, found_at, _ in chosen
+            for layer, found_at, _ in selected
             if (body := bodies[layer.digest]) is not None
         ]
 
     async def _body(self, layer: Descriptor, limit: int, gaps: list[str]) -> bytes | None:
-        shown = layer.digest[:_VALUE]
+        short_digest = layer.digest[:_VALUE]
         if layer.size > limit:
-            gaps.append(f"the layer {shown} has {layer.size} bytes; the limit is {limit}")
+            gaps.append(f"the layer {short_digest} has {layer.size} bytes; the limit is {limit}")
             return None
         try:
             return await self._blobs.read_small(layer, limit=limit)
         except SourceError as error:
-            gaps.append(f"the layer {shown} could not be had: {error.message}")
+            gaps.append(f"the layer {short_digest} could not be had: {error.message}")
             return None
 
 

@@ -1,7 +1,4 @@
-"""Asks registries: one request with its way in, and one answer whose status is a value.
-
-Every request may be answered by a 401 once; the challenge is answered and the request is sent a second time.
-"""
+"""Send requests to OCI registries, retrying once after a 401 challenge."""
 
 from __future__ import annotations
 
@@ -28,16 +25,16 @@ _NO_ACCESS: Final = frozenset({401, 403})
 
 
 class RegistryRules(Struct, frozen=True, kw_only=True):
-    """What the operator allows beyond the protocol's own caution. Hosts are in comparison form, `host:port`."""
+    """The user's exceptions to the default security rules, as normalised `host:port` values."""
 
     plain_http_hosts: frozenset[str] = frozenset()
-    """Registries on this machine that are spoken to without TLS; a host without a port is meant at every port."""
+    """Loopback registries that use plain HTTP. A host without a port matches every port."""
     token_hosts: frozenset[str] = frozenset()
-    """Token servers that may see the credentials of registries on other hosts; without a port, 443 is meant."""
+    """Token servers that may receive another host's registry credentials. The port defaults to 443."""
 
 
 class Registries:
-    """All registries of one audit. Each repository has one way in, with its own token."""
+    """The OCI client for one audit, with separate authentication for each repository."""
 
     def __init__(
         self,
@@ -47,7 +44,7 @@ class Registries:
         rules: RegistryRules | None = None,
         now: Callable[[], float] = time.monotonic,
     ) -> None:
-        """`now` gives seconds on a clock that never goes back, for the tokens' expiry."""
+        """`now` returns monotonic seconds, for token expiry."""
         self.http = http
         self._credentials = credentials or NoCredentials()
         self._rules = rules or RegistryRules()
@@ -55,11 +52,9 @@ class Registries:
         self._accesses: dict[tuple[OciRepository, str], Access] = {}
 
     def pulling(self, repository: OciRepository) -> Access:
-        """The way in for reading a repository."""
         return self._access(repository, pull_scope(repository.path))
 
     def cataloguing(self, domain: str) -> Access:
-        """The way in for listing the repositories of a registry."""
         return self._access(OciRepository(domain, ""), CATALOG_SCOPE)
 
     def _access(self, repository: OciRepository, scope: str) -> Access:
@@ -92,17 +87,18 @@ class Registries:
         method: str = "GET",
         headers: Mapping[str, str] | None = None,
     ) -> HttpDocument:
-        """Send a request, and send it again with an answer to the registry's challenge where it answers 401.
+        """Send a request, authenticating and retrying once after a 401.
 
-        Raises NoAnswerError when it was not answered or no way in is known, BadAnswerError for an unusable answer.
+        Raises NoAnswerError if there is no response or no way to authenticate, and BadAnswerError for an invalid
+        response.
         """
 
-        async def asked() -> HttpDocument:
+        async def send() -> HttpDocument:
             return await self._ask(access, url, stage=stage, limit=limit, method=method, headers=headers)
 
-        # The way in is no part of the answer: what is heard in the end is.
-        question = DocumentQuestion.of(url, headers or {}, method=method, stage=stage, limit=limit)
-        return await self.http.tape.document(question, asked)
+        # Record only the final response, not the authentication exchange.
+        document_request = DocumentQuestion.of(url, headers or {}, method=method, stage=stage, limit=limit)
+        return await self.http.tape.document(document_request, send)
 
     async def _ask(
         self,
@@ -114,14 +110,20 @@ class Registries:
         method: str,
         headers: Mapping[str, str] | None,
     ) -> HttpDocument:
-        sent = access.header()
-        document = await self._send(access, url, sent, stage=stage, limit=limit, method=method, headers=headers)
+        authorization = access.header()
+        document = await self._send(
+            access, url, authorization, stage=stage, limit=limit, method=method, headers=headers
+        )
         if document.status != _UNAUTHORIZED or not access.answers_for(document.url):
             return document
-        renewed = await access.renewed(document.headers.get("www-authenticate", ""), sent, stage=stage)
-        if renewed == sent:
-            return document  # the same password again would be refused again
-        return await self._send(access, url, renewed, stage=stage, limit=limit, method=method, headers=headers)
+        new_authorization = await access.renewed(
+            document.headers.get("www-authenticate", ""), authorization, stage=stage
+        )
+        if new_authorization == authorization:
+            return document  # the same credentials would be rejected again
+        return await self._send(
+            access, url, new_authorization, stage=stage, limit=limit, method=method, headers=headers
+        )
 
     async def _send(
         self,
@@ -134,16 +136,22 @@ class Registries:
         method: str,
         headers: Mapping[str, str] | None,
     ) -> HttpDocument:
-        given = {"Accept-Encoding": "identity", **(headers or {})}
+        request_headers = {"Accept-Encoding": "identity", **(headers or {})}
         if authorization:
-            given["Authorization"] = authorization
+            request_headers["Authorization"] = authorization
         return await self.http.get_document(
-            url, stage=stage, limit=limit, method=method, headers=given, plain_secrets=access.plain, on_tape=False
+            url,
+            stage=stage,
+            limit=limit,
+            method=method,
+            headers=request_headers,
+            plain_secrets=access.plain,
+            on_tape=False,
         )
 
 
 def unsuccessful(document: HttpDocument, access: Access, *, stage: Stage) -> SourceError:
-    """The error that an unexpected status is: 401 and 403 are a matter of access, the rest is the registry's fault."""
+    """Build an access error for 401 or 403, and a registry error for any other status."""
     if document.status in _NO_ACCESS:
         if not access.answers_for(document.url):
             return NoAnswerError(

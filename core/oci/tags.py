@@ -1,4 +1,4 @@
-"""The tags of a repository, and the versions that they stand for."""
+"""List a repository's tags and map them to versions."""
 
 from __future__ import annotations
 
@@ -22,28 +22,27 @@ from lockwarden.core.values.urls import redacted
 from lockwarden.core.values.versions import Version
 
 MAX_TAGS: Final = 100_000
-"""Tags of one repository."""
 
 
 class TagList(Struct, frozen=True, kw_only=True):
-    """The tags of a repository, each once, in the registry's order."""
+    """A repository's unique tags, in the registry's order."""
 
     tags: tuple[str, ...]
     versions: Mapping[Version, tuple[str, ...]]
-    """Version → the tags that stand for it. Of several, and even of one such as `1.0`, the client asks for its own."""
+    """The tags that parse as each version. OpenTofu requests the canonical tag, even if only `1.0` exists."""
 
     @classmethod
     def of(cls, tags: tuple[str, ...]) -> TagList:
-        """What these tags stand for; those that stand for no version stay in `tags` only."""
-        found: dict[Version, list[str]] = {}
-        kept = tuple(dict.fromkeys(tags))
-        for tag in kept:
+        """Group tags by version. Other tags appear only in `tags`."""
+        tags_by_version: dict[Version, list[str]] = {}
+        unique_tags = tuple(dict.fromkeys(tags))
+        for tag in unique_tags:
             version = version_of(tag) if is_tag(tag) else None
             if version is not None:
-                # A list, since a registry may have all its tags stand for one version: 1.2.3, 01.2.3, 001.2.3 …
-                found.setdefault(version, []).append(tag)
-        versions = {version: tuple(written) for version, written in found.items()}
-        return cls(tags=kept, versions=MappingProxyType(versions))
+                # Append to a list, because any number of tags can map to one version (1.2.3, 01.2.3, 001.2.3).
+                tags_by_version.setdefault(version, []).append(tag)
+        versions = {version: tuple(aliases) for version, aliases in tags_by_version.items()}
+        return cls(tags=unique_tags, versions=MappingProxyType(versions))
 
 
 class _Page(msgspec.Struct):
@@ -51,27 +50,27 @@ class _Page(msgspec.Struct):
 
 
 async def list_tags(registries: Registries, access: Access) -> TagList:
-    """Ask for all tags of a repository.
+    """Fetch all tags of a repository.
 
-    Raises NotThereError when the registry answers that it does not have the repository, NoAnswerError when it could not
-    be asked or refuses, BadAnswerError for an answer that cannot be used.
+    Raises NotThereError if it does not exist, NoAnswerError if the request fails or is denied, and BadAnswerError for
+    an invalid response.
     """
     url = f"{access.base}{access.repository.path}/tags/list"
-    found: list[str] = []
+    tags: list[str] = []
 
-    def take(document: HttpDocument) -> None:
+    def add_page(document: HttpDocument) -> None:
         if document.status != 200:
             raise _no_list(document, access)
-        found.extend(_tags_of(document))
-        if len(found) > MAX_TAGS:
+        tags.extend(_tags_of(document))
+        if len(tags) > MAX_TAGS:
             raise BadAnswerError(
                 f"{access.repository} has more than {MAX_TAGS} tags, which is the limit",
                 stage=Stage.VERSIONS,
                 code=ProblemCode.TOO_MANY_TAGS,
             )
 
-    await each_page(registries, access, url, take, stage=Stage.VERSIONS)
-    return TagList.of(tuple(found))
+    await each_page(registries, access, url, add_page, stage=Stage.VERSIONS)
+    return TagList.of(tuple(tags))
 
 
 def _no_list(document: HttpDocument, access: Access) -> SourceError:

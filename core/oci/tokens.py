@@ -1,4 +1,4 @@
-"""Asks a registry's token server for a token (Docker's token protocol, which registries of all makers speak)."""
+"""Fetch bearer tokens with Docker's token authentication protocol."""
 
 from __future__ import annotations
 
@@ -21,41 +21,37 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import host_of, redacted
 
 MAX_ANSWER: Final = 256 * 1024
-"""Bytes of an answer with a token."""
 MAX_TOKEN: Final = 64 * 1024
-"""Characters. Tokens with many permissions reach some thousand."""
+"""Tokens with many permissions reach a few thousand characters."""
 DEFAULT_SECONDS: Final = 60.0
-"""How long a token is good where its server does not say, by the protocol."""
+"""The protocol's default token lifetime."""
 _LONGEST: Final = 24 * 3600.0
-"""Seconds that a token is used at most, whatever its server says."""
 _USED_FOR: Final = 0.9
-"""Of its time, so that a token does not expire on its way."""
+"""Renew early so that a token does not expire in transit."""
 _REFUSED: Final = frozenset({400, 401, 403})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BearerToken:
-    """A token and for how long it is used."""
+    """A token and its usable lifetime."""
 
     value: str = field(repr=False)
     seconds: float
-    """From when it arrived."""
+    """Measured from receipt."""
 
 
 class TokenRequest(Struct, frozen=True, kw_only=True):
-    """What to ask which token server for."""
-
     realm: httpx.URL
     service: str
     scope: str
     plain_secrets: bool
-    """Whether the registry is spoken to over plain http on this machine, and its token server may be, too."""
+    """Whether credentials may use plain HTTP on loopback, because the registry does."""
 
     @property
     def url(self) -> str:
-        """Where to ask; what the realm's own query holds stays."""
-        wanted = {"service": self.service, "scope": self.scope}
-        return str(self.realm.copy_merge_params({name: value for name, value in wanted.items() if value}))
+        """The request URL, preserving the realm's own query parameters."""
+        parameters = {"service": self.service, "scope": self.scope}
+        return str(self.realm.copy_merge_params({name: value for name, value in parameters.items() if value}))
 
 
 class _TokenBody(msgspec.Struct):
@@ -65,7 +61,6 @@ class _TokenBody(msgspec.Struct):
 
 
 def basic(credential: OciCredential) -> str:
-    """The value of an Authorization header with a user name and a password."""
     pair = f"{credential.username}:{credential.password}".encode()
     return f"Basic {base64.b64encode(pair).decode()}"
 
@@ -73,10 +68,9 @@ def basic(credential: OciCredential) -> str:
 async def fetch_token(
     http: HttpClient, request: TokenRequest, credential: OciCredential | None, *, stage: Stage
 ) -> BearerToken:
-    """Ask for a token, without credentials where there are none for this server.
+    """Request a token, anonymously if `credential` is None. A token does not prove that the scope was granted.
 
-    Raises NoAnswerError when the server gives none, BadAnswerError for an answer that cannot be used. That a token is
-    given does not mean that the registry lets its bearer do what was asked for.
+    Raises NoAnswerError if none is issued, and BadAnswerError for an invalid response.
     """
     document = await http.get_document(
         request.url,
@@ -102,8 +96,8 @@ async def fetch_token(
 
 
 def _seconds(expires_in: object) -> float:
-    given = expires_in if isinstance(expires_in, int | float) and expires_in > 0 else DEFAULT_SECONDS
-    return min(float(min(given, _LONGEST)), _LONGEST) * _USED_FOR
+    lifetime = expires_in if isinstance(expires_in, int | float) and expires_in > 0 else DEFAULT_SECONDS
+    return min(float(min(lifetime, _LONGEST)), _LONGEST) * _USED_FOR
 
 
 def _refused(

@@ -1,7 +1,6 @@
-"""The file tree that the layers of an image make, in memory: names and digests, never contents.
+"""An in-memory tree of the file names and digests in an image.
 
-Rules: OCI Image Format Specification, "Image Layer Filesystem Changeset". Whiteouts take away what lower layers hold,
-never what their own layer holds.
+Follows "Image Layer Filesystem Changeset" in the OCI Image Format Specification. Whiteouts apply only to lower layers.
 """
 
 from __future__ import annotations
@@ -22,13 +21,13 @@ from lockwarden.core.values.hashes import Hash, h1_of_members
 _WHITEOUT: Final = b".wh."
 _OPAQUE: Final = b".wh..wh..opq"
 _OF_THE_TOOL: Final = b".wh..wh."
-"""Names that a storage driver keeps for itself; they mean nothing in a layer."""
+"""Names reserved by storage drivers, which are ignored in a layer."""
 _LONGEST_PART: Final = 255
 _LONGEST_PATH: Final = 4095
 _MOST_LINKS: Final = 40
-"""Links that are followed on the way to one file, as many as Linux follows."""
+"""The same limit as Linux."""
 MOST_STEPS: Final = 200_000
-"""Parts of the paths of all links together, where they are followed. A link of an honest package has one or two."""
+"""Total path components traversed for all symlinks. A typical symlink has one or two."""
 
 
 class _File(Struct, frozen=True):
@@ -47,91 +46,90 @@ _Node = _File | _Link | _Folder
 
 
 class FileTree:
-    """A file tree, empty at first."""
+    """A file tree built by applying layers."""
 
     def __init__(self) -> None:
         self._root = _Folder()
         self._steps = 0
 
     def add_layer(self, entries: Iterable[TarEntry]) -> None:
-        """Put a layer on top.
+        """Apply a layer.
 
-        Raises ArchiveError for names that climb or are too long, an entry that goes through a link or a file, a hard
-        link to something that is not there.
+        Raises ArchiveError for path traversal, an overlong name, a path through a symlink or file, or a broken hard
+        link.
         """
-        kept: list[TarEntry] = []
+        additions: list[TarEntry] = []
         for entry in entries:
             path = _parts(entry.name)
             last = path[-1] if path else b""
             if not last.startswith(_WHITEOUT):
-                kept.append(entry)  # without its path, which can have two thousand parts
+                additions.append(entry)  # the split path can have 2,000 parts, so do not retain it
             elif last == _OPAQUE:
                 self._clear(path[:-1])
             elif not last.startswith(_OF_THE_TOOL):
                 self._remove(path[:-1], last.removeprefix(_WHITEOUT))
-        for entry in kept:
+        for entry in additions:
             self._add(_parts(entry.name), entry)
 
     def _clear(self, path: list[bytes]) -> None:
-        folder = self._existing(path)
-        if folder is not None:
-            folder.children.clear()
+        directory = self._existing(path)
+        if directory is not None:
+            directory.children.clear()
 
     def _remove(self, path: list[bytes], name: bytes) -> None:
-        folder = self._existing(path)
-        if folder is not None:
-            folder.children.pop(name, None)
+        directory = self._existing(path)
+        if directory is not None:
+            directory.children.pop(name, None)
 
     def _existing(self, path: list[bytes]) -> _Folder | None:
-        """The folder at a path, or None where there is none. Raises ArchiveError on the way through a link."""
-        folder = self._root
+        """Return the directory at `path`, if any. Raises ArchiveError if the path crosses a symlink."""
+        directory = self._root
         for part in path:
-            node = folder.children.get(part)
+            node = directory.children.get(part)
             if isinstance(node, _Link):
                 raise _through_link(path)
             if not isinstance(node, _Folder):
                 return None
-            folder = node
-        return folder
+            directory = node
+        return directory
 
     def _add(self, path: list[bytes], entry: TarEntry) -> None:
         if not path:
             if entry.kind is not MemberKind.FOLDER:
                 raise ArchiveError("the root of the image is no folder", code=ArchiveFault.CONFLICTING_NAMES)
             return
-        folder = self._made(path[:-1])
+        directory = self._made(path[:-1])
         name = path[-1]
         match entry.kind:
             case MemberKind.FOLDER:
-                if not isinstance(folder.children.get(name), _Folder):
-                    folder.children[name] = _Folder()
+                if not isinstance(directory.children.get(name), _Folder):
+                    directory.children[name] = _Folder()
             case MemberKind.FILE:
-                folder.children[name] = _File(entry.digest)
+                directory.children[name] = _File(entry.digest)
             case MemberKind.LINK:
-                folder.children[name] = _Link(entry.target)
+                directory.children[name] = _Link(entry.target)
             case MemberKind.HARD_LINK:
-                folder.children[name] = self._linked(path, entry.target)
+                directory.children[name] = self._linked(path, entry.target)
             case _:
                 assert_never(entry.kind)
 
     def _made(self, path: list[bytes]) -> _Folder:
-        """The folder at a path, made where it is missing."""
-        folder = self._root
+        directory = self._root
         for part in path:
-            node = folder.children.setdefault(part, _Folder())
+            node = directory.children.setdefault(part, _Folder())
             if isinstance(node, _Link):
                 raise _through_link(path)
             if isinstance(node, _File):
                 raise ArchiveError(
                     f"“{shown(b'/'.join(path))}” is a file and a folder", code=ArchiveFault.CONFLICTING_NAMES
                 )
-            folder = node
-        return folder
+            directory = node
+        return directory
 
     def _linked(self, path: list[bytes], target: bytes) -> _Node:
         parts = _parts(target)
-        folder = self._existing(parts[:-1])
-        node = None if folder is None or not parts else folder.children.get(parts[-1])
+        directory = self._existing(parts[:-1])
+        node = None if directory is None or not parts else directory.children.get(parts[-1])
         if node is None or isinstance(node, _Folder):
             raise ArchiveError(
                 f"“{shown(b'/'.join(path))}” is a hard link to “{shown(target)}”, which is no file of the image",
@@ -140,60 +138,60 @@ class FileTree:
         return node
 
     def files(self) -> Iterator[tuple[bytes, bytes]]:
-        """Path and SHA-256 digest of every file; a link to a file has its own path and the file's digest.
+        """Yield each file's path and SHA-256. A symlink has its own path and its target's digest.
 
-        Raises ArchiveError for a link that leads out of the tree, to a folder, in a circle or nowhere, and where it
-        would take more than MOST_STEPS to follow all of them.
+        Raises ArchiveError for a symlink that is broken, loops, leaves the tree or points to a directory, or if
+        MAX_SYMLINK_STEPS is exceeded.
         """
-        waiting: list[tuple[list[bytes], list[_Folder]]] = [([], [self._root])]
-        while waiting:
-            path, folders = waiting.pop()
-            for name, node in folders[-1].children.items():
-                here = [*path, name]
+        pending: list[tuple[list[bytes], list[_Folder]]] = [([], [self._root])]
+        while pending:
+            path, ancestors = pending.pop()
+            for name, node in ancestors[-1].children.items():
+                child_path = [*path, name]
                 match node:
                     case _Folder():
-                        waiting.append((here, [*folders, node]))
+                        pending.append((child_path, [*ancestors, node]))
                     case _File():
-                        yield b"/".join(here), node.digest
+                        yield b"/".join(child_path), node.digest
                     case _Link():
-                        yield b"/".join(here), self._followed(here, folders, node)
+                        yield b"/".join(child_path), self._followed(child_path, ancestors, node)
                     case _:
                         assert_never(node)
 
     def _followed(self, path: list[bytes], folders: list[_Folder], link: _Link) -> bytes:
-        """The digest of the file that a link leads to; `folders` are those above the link, the root first."""
-        place = [*folders]
-        ahead = _link_parts(path, link)[::-1]
+        """Return the digest of a symlink's target. `ancestors` starts at the root."""
+        stack = [*folders]
+        remaining = _link_parts(path, link)[::-1]
         links = 1
-        while ahead:
+        while remaining:
             self._steps += 1
             if self._steps > MOST_STEPS:
                 raise ArchiveError(
                     f"its links have more than {MOST_STEPS} parts together", code=ArchiveFault.TOO_MANY_MEMBERS
                 )
-            part = ahead.pop()
+            part = remaining.pop()
             if part == b"..":
-                place.pop()
-                if not place:
+                stack.pop()
+                if not stack:
                     raise _leaves(path, link)
                 continue
-            node = place[-1].children.get(part)
+            node = stack[-1].children.get(part)
             match node:
                 case None:
                     raise ArchiveError(f"“{_shown(path)}” is a link that leads nowhere", code=ArchiveFault.BROKEN_LINK)
-                case _File() if not ahead:
+                case _File() if not remaining:
                     return node.digest
                 case _File():
                     raise ArchiveError(f"“{_shown(path)}” is a link that leads nowhere", code=ArchiveFault.BROKEN_LINK)
                 case _Folder():
-                    place.append(node)
+                    stack.append(node)
                 case _Link():
                     links += 1
                     if links > _MOST_LINKS:
                         raise ArchiveError(
                             f"“{_shown(path)}” is a link that leads in a circle", code=ArchiveFault.BROKEN_LINK
                         )
-                    ahead += _link_parts(path, node)[::-1]
+                    remaining += _link_parts(path, node)[::-1]
                 case _:
                     assert_never(node)
         raise ArchiveError(
@@ -202,7 +200,7 @@ class FileTree:
 
 
 class TreeFacts(Struct, frozen=True, kw_only=True):
-    """What the layers of an image make together. True for ever for these layers."""
+    """The result of hashing an image's file tree. It depends only on the layers."""
 
     h1: Hash
     files: int
@@ -211,7 +209,7 @@ class TreeFacts(Struct, frozen=True, kw_only=True):
 
 
 def facts_of(tree: FileTree) -> TreeFacts:
-    """Hash a tree. Raises ArchiveError for a name that no `h1` can list, and as `files` does."""
+    """Hash a tree. Raises ArchiveError for a newline in a name, and like `iter_files`."""
     files = list(tree.files())
     for name, _ in files:
         if b"\n" in name:
@@ -219,16 +217,16 @@ def facts_of(tree: FileTree) -> TreeFacts:
                 f"“{shown(name)}” has a line feed, which no h1 can list", code=ArchiveFault.LINE_FEED_IN_NAME
             )
     prefix = PROVIDER_PREFIX.encode()
-    at_root = sorted(name for name, _ in files if name.startswith(prefix) and b"/" not in name)
+    executables = sorted(name for name, _ in files if name.startswith(prefix) and b"/" not in name)
     return TreeFacts(
         h1=h1_of_members(files),
         files=len(files),
-        executables=tuple(name.decode("utf-8", "backslashreplace") for name in at_root),
+        executables=tuple(name.decode("utf-8", "backslashreplace") for name in executables),
     )
 
 
 def _parts(name: bytes) -> list[bytes]:
-    """The parts of a path from the root of the image, where absolute names begin, too."""
+    """Validate and split a path. Absolute paths start at the image root."""
     path = clean_name(name)
     parts = path.split(b"/") if path else []
     if b".." in parts:

@@ -1,1 +1,1 @@
-"""The places packages come from, one module a kind."""
+"""Provider sources: origin registries, mirrors and local directories."""

@@ -1,4 +1,4 @@
-"""The packages of one release at one source: each is looked at once, and whoever watches is told when it was."""
+"""Check each package of a release once and report progress."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from lockwarden.core.values.versions import Version
 
 
 class Checked(Protocol):
-    """What looking at one package gave; failures are part of it."""
+    """The result of checking one package, including failures."""
 
     @property
     def package(self) -> PackageFacts:
-        """The package itself."""
+        """The package's hashes and outcome."""
         ...
 
 
@@ -29,7 +29,7 @@ _Checked = TypeVar("_Checked", bound=Checked)
 
 
 class CheckedPackages(Generic[_Checked]):
-    """What is known so far of the packages that were looked at."""
+    """The packages of one release that have been checked so far."""
 
     def __init__(self, reports: PackageReports, look: Callable[[Platform], Awaitable[_Checked]]) -> None:
         self._reports = reports
@@ -38,7 +38,7 @@ class CheckedPackages(Generic[_Checked]):
         self._once: Once[Platform, _Checked] = Once()
 
     async def check(self, platform: Platform) -> None:
-        """Look at the package of one platform; asking twice does it once."""
+        """Check a platform's package, unless it has already been checked."""
         await self._once.get(platform, lambda: self._check(platform))
 
     async def _check(self, platform: Platform) -> _Checked:
@@ -49,23 +49,23 @@ class CheckedPackages(Generic[_Checked]):
 
     @property
     def known(self) -> Mapping[Platform, _Checked]:
-        """What each platform gave, in the order in which they were done."""
+        """The results in completion order."""
         return MappingProxyType(self._known)
 
     @property
     def in_order(self) -> tuple[_Checked, ...]:
-        """What each platform gave, in the order of the platforms, so that the same audit says the same."""
+        """The results sorted by platform, for deterministic output."""
         return tuple(self._known[platform] for platform in sorted(self._known))
 
     def missing(self, platform: Platform) -> PackageFacts:
-        """The package of a platform that the source has none for."""
+        """Build the result for a platform that the source does not provide."""
         release = f"{self._reports.address} {self._reports.version}"
         detail = f"{self._reports.source} does not have a package of {release} available for {platform}"
         return PackageFacts(platform=platform, outcome=Outcome.NOT_THERE, detail=detail)
 
 
 class PackageReports(Struct, frozen=True, kw_only=True):
-    """The release that is told of, at one source, and whom it is told."""
+    """Emits progress events for one release at one source."""
 
     address: ProviderAddress
     version: Version
@@ -73,7 +73,6 @@ class PackageReports(Struct, frozen=True, kw_only=True):
     report: Report
 
     def progress(self, platform: Platform, received: int, total: int | None = None) -> None:
-        """So many bytes of a package are here, of so many in all where that is known."""
         self.report(
             PackageProgress(
                 address=self.address,
@@ -86,7 +85,6 @@ class PackageReports(Struct, frozen=True, kw_only=True):
         )
 
     def checked(self, facts: PackageFacts) -> None:
-        """A package was looked at."""
         self.report(
             PackageChecked(
                 address=self.address,

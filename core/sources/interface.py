@@ -1,7 +1,7 @@
-"""The port that every source fills: open a release, check platforms one by one, tell what is known so far.
+"""The protocols that every provider source implements.
 
-An adapter does not inherit from these. It never raises for what a server or a folder does: a failure is an outcome and
-a problem in the answer, so that the other sources go on. Only cancellation and bugs travel as exceptions.
+Sources return network and filesystem failures as results, so that other sources can continue. Only cancellation and
+bugs raise exceptions.
 """
 
 from __future__ import annotations
@@ -19,52 +19,52 @@ from lockwarden.core.values.versions import Version
 
 
 class OpenRelease(Protocol):
-    """One provider version at one source, its documents read, its packages not yet."""
+    """A provider version whose metadata has been read from a source. Packages are checked on demand."""
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """Every platform of the release that the source knows of; None when it cannot say or did not answer."""
+        """The platforms that the source lists, or None if unknown."""
         ...
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        """Hashes that the source claims for each platform, which tell which download may explain a locked hash."""
+        """The hashes listed for each platform, used to choose which download might explain a locked hash."""
         ...
 
     async def check(self, platform: Platform) -> None:
-        """Get and hash the package of one platform; asking twice does it once. Failures become facts."""
+        """Fetch and hash a platform's package at most once. Failures are recorded in the result."""
         ...
 
     def source_answer(self) -> SourceAnswer:
-        """All that is known so far, as a value; platforms that were not checked are not in its packages."""
+        """Return a snapshot of the results. Its packages include only the checked platforms."""
         ...
 
 
 class Source(Protocol):
-    """A place packages come from."""
+    """A registry, mirror or directory that provides packages."""
 
     @property
     def ref(self) -> SourceRef:
-        """Which source this is."""
+        """The source's identity."""
         ...
 
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
     ) -> OpenRelease:
-        """Read the documents of a release; `platforms` are those that will be checked first.
+        """Read a release's metadata. `platforms` are the ones that will be checked first.
 
-        A source that fails returns a release whose answer says so, and whose `check` does nothing.
+        On failure, the returned release reports the error and its `check` does nothing.
         """
         ...
 
 
 class SignatureVerifierPort(Protocol):
-    """What the origin registry needs of a signature verifier."""
+    """The signature verifier used by the origin registry source."""
 
     async def prepare(self, *, offered: Sequence[str]) -> None:
-        """Read what `verify` will read first of these keys; whatever is wrong with it, that one tells."""
+        """Preload the offered keys. Any errors are reported by `verify`."""
         ...
 
     async def verify(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
-        """Judge a detached signature by each offered key on its own; raises ToolError when gpg is missing."""
+        """Verify a detached signature against each offered key separately. Raises ToolError if gpg is missing."""
         ...

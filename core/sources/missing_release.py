@@ -1,4 +1,4 @@
-"""A release that a source does not have, or about which it could not be asked: its answer says which, and why."""
+"""The placeholder for a release that is missing or could not be queried."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _NOTHING: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 
 
 class AbsentRelease:
-    """An open release in form only: there is nothing to check."""
+    """An OpenRelease with a fixed result and no packages to check."""
 
     def __init__(
         self,
@@ -58,9 +58,9 @@ class AbsentRelease:
         unlisted: Unlisted | None = None,
         packages: tuple[PackageFacts, ...] = (),
     ) -> AbsentRelease:
-        """What a source error means: only the answer that something is not there is no problem.
+        """Convert a source error to a result. Every error except "not found" adds a problem.
 
-        `packages` are those of which something is known all the same.
+        `packages` has any results that were obtained despite the error.
         """
         if isinstance(error, NotThereError):
             return cls(
@@ -97,17 +97,14 @@ class AbsentRelease:
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """None: nothing is known."""
         return None
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        """Nothing is claimed."""
         return _NOTHING
 
     async def check(self, platform: Platform) -> None:
-        """Do nothing: there is no package to look at."""
+        """Do nothing, because there are no packages."""
 
     def source_answer(self) -> SourceAnswer:
-        """Why there is nothing."""
         return self._finding

@@ -1,4 +1,4 @@
-"""A source that is not asked: nothing may go over the network, or there is no way to ask it."""
+"""A placeholder for a source that is skipped, for example with `--offline`."""
 
 from __future__ import annotations
 
@@ -18,11 +18,10 @@ from lockwarden.core.values.versions import Version
 
 _WHY: Final = "with --offline, nobody is asked over the network"
 ASK: Final = Hint("leave --offline out to have it asked", Action.QUERY_ONLINE)
-"""What helps where nobody was asked, because that is what the operator wanted."""
 
 
 class OfflineSource:
-    """Stands for a registry or a network mirror. Its silence proves nothing: what it could settle stays unchecked."""
+    """Replaces a registry or mirror that is not queried. Hashes that depend on it remain unchecked."""
 
     def __init__(self, ref: SourceRef, *, why: str = _WHY, hint: str = ASK) -> None:
         self.ref = ref
@@ -37,7 +36,6 @@ class OfflineSource:
         platforms: Sequence[Platform],  # noqa: ARG002 - the port's
         report: Report,  # noqa: ARG002 - the port's
     ) -> OpenRelease:
-        """A release of which nothing is known."""
         return AbsentRelease(
             self.ref, Outcome.NOT_ASKED, self._why, hint=self._hint, cause=Cause(code=ProblemCode.OFFLINE)
         )

@@ -1,6 +1,6 @@
-"""What the content of a package says beyond its source's own checks: its observations, whether a client could use it.
+"""Derive observations and problems from a package's content, for any kind of source.
 
-The same for every kind of source. That content is sound says nothing about who made it.
+Valid content does not prove who published the package.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _OUR_LIMITS: Final = frozenset({OddityCode.TOO_LARGE, OddityCode.TOO_MANY_MEMBERS, OddityCode.RATIO})
-"""Fatal oddities that only say that this program gave up; a client might not."""
+"""Anomalies that stop Lockwarden but might not stop Terraform."""
 _NOT_UNPACKED: Final = frozenset(
     {
         OddityCode.CLIMBING_NAME,
@@ -31,7 +31,7 @@ _NOT_UNPACKED: Final = frozenset(
         OddityCode.UNNAMED_FILE,
     }
 )
-"""Oddities that keep the clients from unpacking an archive."""
+"""Anomalies that prevent Terraform from unpacking an archive."""
 _HINT: Final = "compare with the package of the origin registry, and ask who made this one"
 
 
@@ -45,9 +45,9 @@ def archive_observations(
     computed_on: datetime | None = None,
     refused: str = "",
 ) -> Iterator[tuple[Hash, ComputedLocally]]:
-    """The hashes computed from an archive; the folder's `h1` only where it differs from the archive's."""
+    """Yield an archive's computed hashes, including the directory `h1` only if it differs."""
 
-    def computed(basis: Basis) -> ComputedLocally:
+    def make_observation(basis: Basis) -> ComputedLocally:
         return ComputedLocally(
             source=source,
             platform=platform,
@@ -58,50 +58,50 @@ def archive_observations(
             refused=refused,
         )
 
-    yield zh, computed(Basis.ARCHIVE)
+    yield zh, make_observation(Basis.ARCHIVE)
     if facts is None:
         return
     if facts.h1_archive is not None:
-        yield facts.h1_archive, computed(Basis.ARCHIVE)
+        yield facts.h1_archive, make_observation(Basis.ARCHIVE)
     if facts.h1_directory is not None and facts.h1_directory != facts.h1_archive:
-        yield facts.h1_directory, computed(Basis.DIRECTORY)
+        yield facts.h1_directory, make_observation(Basis.DIRECTORY)
 
 
 def archive_doubt(facts: ArchiveFacts) -> str:
-    """Why this program gave up on the content of an archive that a client might accept, or the empty string."""
+    """Describe the Lockwarden limit that an archive exceeded, if any. Terraform might still accept it."""
     fatal = _fatal(facts)
     return fatal.message if fatal is not None and fatal.code in _OUR_LIMITS else ""
 
 
 def archive_refusal(facts: ArchiveFacts, provider_type: str) -> str:
-    """Why every client would fail to unpack or to start what is in an archive, or the empty string.
+    """Return why Terraform and OpenTofu could not unpack or run an archive, or an empty string.
 
-    Also empty where this program gave up at a limit of its own; `archive_doubt` says so.
+    Also empty if a Lockwarden limit was exceeded. See `describe_exceeded_limit`.
     """
     fatal = _fatal(facts)
     if fatal is not None:
         return "" if fatal.code in _OUR_LIMITS else f"its content cannot be hashed: {fatal.message}"
     if facts.h1_directory is None:
-        why = next((oddity.message for oddity in facts.oddities if oddity.code in _NOT_UNPACKED), "its names are odd")
-        return f"it cannot be unpacked: {why}"
+        reason = next(
+            (anomaly.message for anomaly in facts.oddities if anomaly.code in _NOT_UNPACKED), "its names are odd"
+        )
+        return f"it cannot be unpacked: {reason}"
     return "" if has_executable(facts.executables, provider_type) else no_executable(provider_type)
 
 
 def has_executable(names: tuple[str, ...], provider_type: str) -> bool:
-    """Whether one of the files at a package's root is the program that a client would start."""
-    wanted = f"terraform-provider-{provider_type}"
-    return any(name.startswith(wanted) and name[len(wanted) : len(wanted) + 1] in {"", "_", "."} for name in names)
+    """Check whether the root files include the provider executable that Terraform looks for."""
+    prefix = f"terraform-provider-{provider_type}"
+    return any(name.startswith(prefix) and name[len(prefix) : len(prefix) + 1] in {"", "_", "."} for name in names)
 
 
 def no_executable(provider_type: str) -> str:
-    """Why a client refuses a package without its program."""
     return f"it has no executable file whose name starts with terraform-provider-{provider_type}"
 
 
 def executable_problem(
     names: tuple[str, ...], provider_type: str, *, platform: Platform, source: str
 ) -> Problem | None:
-    """The problem of a package that no client can start, or None."""
     if has_executable(names, provider_type):
         return None
     return Problem(
@@ -114,16 +114,16 @@ def executable_problem(
 
 
 def archive_problems(facts: ArchiveFacts, provider_type: str, *, platform: Platform, source: str) -> Iterator[Problem]:
-    """What is odd about an archive, each kind once."""
+    """Report each kind of anomaly in an archive once."""
     if problem := executable_problem(facts.executables, provider_type, platform=platform, source=source):
         yield problem
-    for oddity in facts.oddities:
-        if oddity.code is OddityCode.NO_EXECUTABLE:
+    for anomaly in facts.oddities:
+        if anomaly.code is OddityCode.NO_EXECUTABLE:
             continue
         yield Problem(
-            code=ProblemCode(f"archive-{oddity.code}"),
-            severity=Severity.ERROR if oddity.fatal and oddity.code not in _OUR_LIMITS else Severity.WARNING,
-            message=f"the {platform} package from {source} is odd: {oddity.message}",
+            code=ProblemCode(f"archive-{anomaly.code}"),
+            severity=Severity.ERROR if anomaly.fatal and anomaly.code not in _OUR_LIMITS else Severity.WARNING,
+            message=f"the {platform} package from {source} is odd: {anomaly.message}",
             hint=_HINT,
             source=source,
         )
@@ -139,23 +139,23 @@ def archive_problems(facts: ArchiveFacts, provider_type: str, *, platform: Platf
 
 
 def _fatal(facts: ArchiveFacts) -> Oddity | None:
-    return next((oddity for oddity in facts.oddities if oddity.fatal), None)
+    return next((anomaly for anomaly in facts.oddities if anomaly.fatal), None)
 
 
 def unhashable(stored: KnownPackage) -> str:
-    """Why a package has no `h1`, or the empty string; its `zh` is as good as any."""
+    """Return why a package has no `h1`, or an empty string. Its `zh` is still valid."""
     if stored.facts is None:
         return "" if stored.archive_error is None else stored.archive_error.message
-    return next((oddity.message for oddity in stored.facts.oddities if oddity.fatal), "")
+    return next((anomaly.message for anomaly in stored.facts.oddities if anomaly.fatal), "")
 
 
 def stored_refusal(stored: KnownPackage, provider_type: str) -> str:
-    """Why every client would fail to unpack or to start the package, or the empty string."""
+    """Return why Terraform and OpenTofu could not unpack or run the package, or an empty string."""
     return unhashable(stored) if stored.facts is None else archive_refusal(stored.facts, provider_type)
 
 
 def stored_problems(stored: KnownPackage, provider_type: str, *, platform: Platform, source: str) -> Iterator[Problem]:
-    """What is wrong with the package, or odd about it, each kind once."""
+    """Report each kind of error or anomaly in a package once."""
     if stored.facts is not None:
         yield from archive_problems(stored.facts, provider_type, platform=platform, source=source)
     if (error := stored.archive_error) is not None:

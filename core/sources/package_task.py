@@ -1,8 +1,7 @@
-"""The unit of work: one package, from where it is given out and what its bytes should be to what they are.
+"""Download and hash one registry or network mirror package.
 
-Small arguments in, small facts out: the audit of a lock file does it for one package after the other, a backfill of a
-whole registry for thousands, here or on other machines. There is no other place where a package is fetched and hashed
-for what a registry or a mirror says of it.
+Lock file audits and registry backfills share this task. Its inputs and results are small, so it can run on another
+machine.
 """
 
 from __future__ import annotations
@@ -25,23 +24,23 @@ if TYPE_CHECKING:
 
 
 class PackageWork(Struct, frozen=True, kw_only=True):
-    """What there is to do for one package."""
+    """A package to download and hash."""
 
     url: str
     zh: Hash | None = None
-    """What its bytes should hash to; None where nobody says so."""
+    """The expected hash, if known."""
     promised: frozenset[Hash] = frozenset()
-    """With these hashes, too, it is the package that some document promised, and is kept for later."""
+    """Other hashes that the source lists. A package that matches one is also cached."""
     size: int | None = None
-    """Bytes of the archive as somebody else than its server says."""
+    """The expected archive size in bytes, from a source other than the download server."""
 
 
 class PackageEvidence(Struct, frozen=True, kw_only=True):
-    """What the bytes of a package are, and where they came from. It says nothing about who made them."""
+    """An inspected package and its URL. This does not prove who published it."""
 
     package: KnownPackage
     location: str
-    """Where it is given out, without query and user information."""
+    """The URL without its query and userinfo."""
 
 
 async def package_evidence(
@@ -54,25 +53,24 @@ async def package_evidence(
     on_bytes: Callable[[int], None] = lambda _: None,
     on_answer: Callable[[AnswerHead], None] = lambda _: None,
 ) -> PackageEvidence:
-    """Fetch the package and hash it; where it is `known`, what the store knows of bytes with its `zh` will do.
+    """Download and hash a package, or with `use_cache` reuse the cached result for its `zh`.
 
-    What was promised is kept for later unless `keep` says otherwise. `on_bytes` gets the number of bytes so far,
-    `on_answer` the head of every final answer. Where the client has workers elsewhere, they do the same; then
-    `on_bytes` hears of the whole package alone, and `on_answer` of nothing. Raises NoAnswerError and BadAnswerError as
-    `download` does. Bytes with another `zh` are no error: to tell what that means is the caller's business.
+    With `keep`, a package that has an expected hash is cached. `on_bytes` receives the running byte count and
+    `on_response` each final response. With remote workers, only the final byte count is reported. Raises like
+    `download`. The caller must check for a hash mismatch.
     """
-    wanted = work.promised if work.zh is None else work.promised | {work.zh}
+    expected_hashes = work.promised if work.zh is None else work.promised | {work.zh}
 
     async def fetch() -> KnownPackage:
-        if known and work.zh is not None and (found := await store.find(work.zh)) is not None:
-            return found
+        if known and work.zh is not None and (cached := await store.find(work.zh)) is not None:
+            return cached
         headers = http.build_login_headers(work.url)
         if http.elsewhere is not None and not headers:  # Credentials are never sent to workers.
             from lockwarden.core.http.remote_workers import AskedPackage
 
-            asked = AskedPackage(url=work.url, zh=work.zh, size=work.size, retries=http.settings.package_retries)
-            return await _done_elsewhere(http.elsewhere, asked, store, wanted, on_bytes)
-        from lockwarden.core.http.downloads import download  # where all is known, nothing is fetched
+            request = AskedPackage(url=work.url, zh=work.zh, size=work.size, retries=http.settings.package_retries)
+            return await _done_elsewhere(http.elsewhere, request, store, expected_hashes, on_bytes)
+        from lockwarden.core.http.downloads import download  # not needed on a cache hit
 
         return await download(
             http,
@@ -82,7 +80,7 @@ async def package_evidence(
             on_answer=on_answer,
             headers=headers,
             expected=work.zh,
-            promised=wanted.__contains__ if keep else _nothing,
+            promised=expected_hashes.__contains__ if keep else _nothing,
             promised_size=work.size,
         )
 
@@ -97,7 +95,7 @@ async def _done_elsewhere(
     wanted: frozenset[Hash],
     on_bytes: Callable[[int], None],
 ) -> KnownPackage:
-    """The same by others: the bytes stay there, and the store knows what they are as if it had them."""
+    """Have a worker hash the package, and record its result in the store."""
     package = await elsewhere.package(asked)
     on_bytes(package.size)
     await store.learn(package, promised=package.zh in wanted, lasting=elsewhere.lasting)

@@ -1,4 +1,4 @@
-"""One answer for many who ask at the same time, and for those who ask later."""
+"""Deduplicate concurrent async calls and cache their results."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ _V = TypeVar("_V")
 
 
 class Once(Generic[_K, _V]):
-    """Makes a value once for each key. Whoever asks meanwhile waits for that one attempt and shares how it ends.
+    """Computes one value per key. Concurrent callers share the same attempt.
 
-    A SourceError is shared by those who waited and then forgotten, so that a later question asks anew. When the one
-    that makes the value is cancelled, another that waited makes it instead.
+    A SourceError is passed to the waiting callers but is not cached. If the computing task is cancelled, a waiting
+    caller takes over.
     """
 
     def __init__(self) -> None:
         self._values: dict[_K, asyncio.Future[_V]] = {}
 
     async def get(self, key: _K, make: Callable[[], Awaitable[_V]]) -> _V:
-        """The value for `key`; `make` is awaited unless it was, or is being, made. Raises what `make` raises."""
+        """Return the value for `key`, calling `make` unless it is cached or pending. Errors propagate."""
         while (attempt := self._values.get(key)) is not None:
             await asyncio.wait([attempt])
             if not attempt.cancelled():
@@ -38,9 +38,9 @@ class Once(Generic[_K, _V]):
         except SourceError as error:
             del self._values[key]
             attempt.set_exception(error)
-            attempt.exception()  # nobody may be waiting for it
+            attempt.exception()  # mark as retrieved in case there are no waiters
             raise
-        except BaseException:  # a cancellation, or a bug: whoever asks next begins anew
+        except BaseException:  # on cancellation or a bug, the next caller starts again
             del self._values[key]
             attempt.cancel()
             raise

@@ -1,4 +1,4 @@
-"""A source whose answers say which hosts were sent a token, as far as it went until then."""
+"""Add the hosts that received a token to a source's results."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 HostsTold = Callable[[ProviderAddress], Sequence[str]]
-"""The hosts that were sent the token that a provider is asked for with."""
+"""Returns the hosts that have received the token used for a provider."""
 
 
 class TellsTokens:
-    """The same source; its answers name the hosts that were sent a token."""
+    """Wraps a source to fill in `token_hosts`."""
 
     def __init__(self, source: Source, hosts: HostsTold) -> None:
         self._source = source
@@ -27,15 +27,13 @@ class TellsTokens:
 
     @property
     def ref(self) -> SourceRef:
-        """Which source this is."""
         return self._source.ref
 
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
     ) -> OpenRelease:
-        """Read the documents of a release, as the source does."""
-        opened = await self._source.open(address, version, platforms=platforms, report=report)
-        return _NamingHosts(opened, lambda: self._hosts(address))
+        release = await self._source.open(address, version, platforms=platforms, report=report)
+        return _NamingHosts(release, lambda: self._hosts(address))
 
 
 class _NamingHosts:

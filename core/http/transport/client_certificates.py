@@ -1,4 +1,4 @@
-"""The certificate with which this program shows who it is, to servers that ask for one in the TLS handshake."""
+"""Load the client certificate for mutual TLS."""
 
 from __future__ import annotations
 
@@ -9,45 +9,43 @@ from typing import Final
 from lockwarden.core.values.errors import InputError
 
 CERTIFICATE: Final = "LOCKWARDEN_CLIENT_CERT"
-"""Names a PEM file with the certificate, the certificates between it and its authority, and perhaps the key."""
+"""Points to a PEM file with the certificate, any intermediates and optionally the key."""
 KEY: Final = "LOCKWARDEN_CLIENT_KEY"
-"""Names a PEM file with the private key, where the certificate's file does not hold it."""
+"""Points to a PEM file with the private key, if it is stored separately."""
 _LARGEST_FILE: Final = 1024 * 1024
 _HINT: Final = f"name files in PEM form with {CERTIFICATE} and {KEY}, or unset both variables"
 
 
 def load_client_certificate(context: ssl.SSLContext, *, certificate: str, key: str) -> None:
-    """Show the certificate to servers that ask; the private key stays here. Without paths nothing is done.
+    """Add the client certificate, if configured, to `context`. Without `key`, its file must include the key.
 
-    Without `key` the certificate's file has to hold the key too. Raises InputError, which names the path, for what
-    cannot be read, needs a pass phrase or does not belong together. Which servers accept the certificate is theirs to
-    say.
+    Raises InputError if a file is unreadable, or if the key is encrypted or does not match the certificate.
     """
     if not certificate:
         if key:
             raise InputError(f"{KEY} names “{key}”, but {CERTIFICATE} is not set", hint=_HINT)
         return
     _require(certificate, variable=CERTIFICATE, mark=b"-----BEGIN CERTIFICATE-----", what="certificate")
-    holder, variable = (key, KEY) if key else (certificate, CERTIFICATE)
-    content = _require(holder, variable=variable, mark=b"PRIVATE KEY-----", what="private key")
+    key_path, variable = (key, KEY) if key else (certificate, CERTIFICATE)
+    content = _require(key_path, variable=variable, mark=b"PRIVATE KEY-----", what="private key")
     if b"ENCRYPTED" in content:
         raise InputError(
-            f"{variable} names “{holder}”, whose private key needs a pass phrase",
+            f"{variable} names “{key_path}”, whose private key needs a pass phrase",
             hint="a program without a screen cannot ask for it: name a file with a key that needs none",
         )
     try:
         context.load_cert_chain(certificate, key or None, password=_no_password)
     except (OSError, ValueError) as error:
-        raise InputError(_refusal(error, certificate, holder), hint=_HINT) from error
+        raise InputError(_refusal(error, certificate, key_path), hint=_HINT) from error
 
 
 def _no_password() -> bytes:
-    """Stand in for OpenSSL's question at the terminal."""
+    """Prevent OpenSSL from prompting on the terminal."""
     return b""
 
 
 def _require(path: str, *, variable: str, mark: bytes, what: str) -> bytes:
-    """The content of a PEM file that holds such a thing at least by its marks."""
+    """Read a PEM file and check that it contains `marker`."""
     try:
         if not Path(path).is_file():
             raise InputError(f"{variable} names “{path}”, which is no file", hint=_HINT)

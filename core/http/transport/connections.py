@@ -1,4 +1,4 @@
-"""Opens the connections that HTTP goes over: trusted certificates, proxies, no cookies, a limit on their number."""
+"""Connection pools, with TLS and proxy configuration."""
 
 from __future__ import annotations
 
@@ -19,16 +19,15 @@ from lockwarden.core.http.transport.streams import WideReads
 from lockwarden.core.http.transport.tls import tls_context
 
 _IDLE_SECONDS: Final = 5.0
-"""How long a connection that nobody uses is kept."""
 
 
 class PooledTransport(httpx.AsyncBaseTransport):
-    """HTTP/1.1 over TLS with keep-alive; a pool of connections to any number of hosts."""
+    """A pool of HTTP/1.1 keep-alive connections to any number of hosts."""
 
     def __init__(
         self, context: ssl.SSLContext, *, connections: int, idle: int, proxy: httpx.Proxy | None = None
     ) -> None:
-        """`connections` in all at the same time, of which `idle` are kept for later requests."""
+        """Allow `connections` in total, of which `idle` may stay open for reuse."""
         self._pool = httpcore.AsyncConnectionPool(
             ssl_context=context,
             proxy=None if proxy is None else _convert_proxy(proxy, context),
@@ -54,7 +53,7 @@ class PooledTransport(httpx.AsyncBaseTransport):
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         """Send a request. Raises httpx's exceptions, each with httpcore's as its cause."""
         url = request.url
-        asked = httpcore.Request(
+        core_request = httpcore.Request(
             method=request.method,
             url=httpcore.URL(scheme=url.raw_scheme, host=url.raw_host, port=url.port, target=url.raw_path),
             headers=request.headers.raw,
@@ -62,11 +61,12 @@ class PooledTransport(httpx.AsyncBaseTransport):
             extensions=request.extensions,
         )
         with _as_httpx():
-            answer = await self._pool.handle_async_request(asked)
-        return httpx.Response(answer.status, headers=answer.headers, stream=_Body(answer), extensions=answer.extensions)
+            response = await self._pool.handle_async_request(core_request)
+        return httpx.Response(
+            response.status, headers=response.headers, stream=_Body(response), extensions=response.extensions
+        )
 
     async def aclose(self) -> None:
-        """Close all connections."""
         await self._pool.aclose()
 
 
@@ -88,7 +88,6 @@ class ProxyRouter(httpx.AsyncBaseTransport):
         return await transport.handle_async_request(request)
 
     async def aclose(self) -> None:
-        """Close all connections."""
         for transport in (self._direct, *self._proxied.values()):
             await transport.aclose()
 
@@ -108,8 +107,8 @@ class _Body(httpx.AsyncByteStream):
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         with _as_httpx():
-            async for piece in self._answer.aiter_stream():
-                yield piece
+            async for chunk in self._answer.aiter_stream():
+                yield chunk
 
     async def aclose(self) -> None:
         with _as_httpx():
@@ -118,29 +117,31 @@ class _Body(httpx.AsyncByteStream):
 
 @contextmanager
 def _as_httpx() -> Iterator[None]:
-    """httpcore's exceptions as those of the same name that httpx has."""
+    """Convert httpcore exceptions to the httpx exceptions of the same name."""
     try:
         yield
-    except Exception as error:  # httpcore gives its errors no class of their own; all others go on as they are
-        for kind in type(error).__mro__:
-            if kind.__module__.startswith("httpcore") and (known := getattr(httpx, kind.__name__, None)):
-                raise known(str(error)) from error
+    except Exception as error:  # httpcore's errors have no common base class
+        for error_type in type(error).__mro__:
+            if error_type.__module__.startswith("httpcore") and (
+                mapped_type := getattr(httpx, error_type.__name__, None)
+            ):
+                raise mapped_type(str(error)) from error
         raise
 
 
 _CONNECTIONS: Final = 100
-"""Open at the same time, to all hosts together."""
+"""Across all hosts."""
 _IDLE: Final = 50
 
 
 def open_client(settings: HttpSettings, transport: httpx.AsyncBaseTransport | None) -> httpx.AsyncClient:
-    """A client for one audit; whoever opens it closes it. With `transport` nothing leaves the process.
+    """Create an httpx client, which the caller must close. `transport` replaces the network.
 
-    Without one, the settings' proxies count, but never for this machine itself, as for the clients. Raises
-    InputError when a proxy variable, the trusted certificates or the client certificate cannot be used.
+    As in Terraform, proxies are not used for loopback. Raises InputError for an invalid proxy variable, CA certificate
+    or client certificate.
     """
     headers = {"User-Agent": settings.user_agent, "Accept-Encoding": "gzip"}
-    cookies = CookieJar(DefaultCookiePolicy(allowed_domains=[]))  # keeps none
+    cookies = CookieJar(DefaultCookiePolicy(allowed_domains=[]))  # rejects all cookies
     if transport is not None:
         return httpx.AsyncClient(transport=transport, headers=headers, cookies=cookies, trust_env=False)
     verify = tls_context(ca_file=settings.ca_file, ca_folders=settings.ca_folders)

@@ -1,7 +1,7 @@
-"""Undoes `Content-Encoding: gzip`, in pieces of bounded size, whatever a small piece unpacks to.
+"""Decode `Content-Encoding: gzip` in bounded chunks.
 
-It is undone where Go undoes it, and nowhere else (net/http, `Transport`): bytes with any other encoding reach the
-clients as they came, so that they are what is hashed and read here, too.
+Go's net/http decodes only gzip, so other encodings pass through unchanged. Lockwarden therefore hashes the same bytes
+as Terraform.
 """
 
 from __future__ import annotations
@@ -10,14 +10,14 @@ from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Final
 
 MAX_RATIO: Final = 20
-"""Bytes out for each byte in. A zip archive, which is compressed already, stays near one."""
+"""Maximum expansion ratio. A zip archive is already compressed, so its ratio is close to 1."""
 RATIO_FLOOR: Final = 16 * 1024 * 1024
-"""Bytes of content below which the ratio does not matter; limits on documents are tighter."""
+"""Decoded size below which the ratio is not enforced. Documents have tighter limits of their own."""
 _GZIP: Final = "gzip"
 
 
 class EncodingError(Exception):
-    """The data is not what the content encoding says; the text says what it is."""
+    """The body cannot be decoded. The message is a noun phrase that describes the data."""
 
 
 class EncodedEndError(EncodingError):
@@ -25,12 +25,12 @@ class EncodedEndError(EncodingError):
 
 
 def is_encoded(encoding: str) -> bool:
-    """Whether the clients undo an encoding, so that the announced length is not the length of the content."""
+    """Check whether Go decodes this encoding, in which case Content-Length is not the content's size."""
     return encoding.lower() == _GZIP
 
 
 async def decoded(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator[bytes, None]:
-    """The content in pieces of at most 1 MiB or the size of a chunk. Raises EncodingError."""
+    """Yield decoded chunks no larger than 1 MiB or the input chunk. Raises EncodingError."""
     if not is_encoded(encoding):
         async for chunk in chunks:
             yield chunk
@@ -38,15 +38,15 @@ async def decoded(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator
     from lockwarden.core.http.transport.gunzip import DamagedStreamError, Gunzip
 
     gunzip = Gunzip()
-    given = taken = 0
+    output_size = input_size = 0
     async for chunk in chunks:
-        taken += len(chunk)
+        input_size += len(chunk)
         try:
-            for piece in gunzip.feed(chunk):
-                given += len(piece)
-                if given > RATIO_FLOOR and given > MAX_RATIO * taken:
+            for output in gunzip.feed(chunk):
+                output_size += len(output)
+                if output_size > RATIO_FLOOR and output_size > MAX_RATIO * input_size:
                     raise EncodingError(f"gzip data that unpacks to more than {MAX_RATIO} times its size")
-                yield piece
+                yield output
         except DamagedStreamError as error:
             raise EncodingError("gzip data that is damaged") from error
     if not gunzip.complete:

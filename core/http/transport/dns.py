@@ -1,7 +1,7 @@
-"""Looks up the addresses of hosts, each in a thread of its own that nothing else needs.
+"""Resolve host names in dedicated threads.
 
-A lookup cannot be broken off, and a name server that keeps silent makes it last for half a minute. In the threads that
-everything else works in, a few such names would hold up every other host, and the end of the command.
+A lookup cannot be cancelled and can take 30 seconds if the name server is unresponsive. In the shared thread pool, a
+few such lookups would block other hosts and delay exit.
 """
 
 from __future__ import annotations
@@ -15,24 +15,24 @@ from typing import Final, TypeVar
 
 _T = TypeVar("_T")
 _STAGGER: Final = 0.25
-"""Seconds until the next address of a host is tried beside those that have not answered (RFC 8305)."""
+"""Seconds before the next address is tried in parallel (RFC 8305)."""
 
 _Found = tuple[str, ...] | OSError
 
 
 class NameLookups:
-    """The lookups of one client. A name is looked up once for all who wait for it at the same time."""
+    """Resolves names for one client, sharing concurrent lookups of the same name."""
 
     def __init__(self) -> None:
         self._under_way: dict[str, asyncio.Future[_Found]] = {}
 
     async def addresses(self, host: str) -> tuple[str, ...]:
-        """The addresses of a host, in the order in which they should be tried. Raises OSError where it has none."""
-        found = self._under_way.get(host)
-        if found is None:
-            found = self._under_way[host] = asyncio.get_running_loop().create_future()
-            threading.Thread(target=self._look_up, args=(host, found), name="name lookup", daemon=True).start()
-        outcome = await asyncio.shield(found)
+        """Return the host's addresses in order of preference. Raises OSError if there are none."""
+        future = self._under_way.get(host)
+        if future is None:
+            future = self._under_way[host] = asyncio.get_running_loop().create_future()
+            threading.Thread(target=self._look_up, args=(host, future), name="name lookup", daemon=True).start()
+        outcome = await asyncio.shield(future)
         if isinstance(outcome, OSError):
             raise outcome
         return outcome
@@ -55,29 +55,29 @@ class NameLookups:
 async def first_connected(
     addresses: Sequence[str], connect: Callable[[str], Awaitable[_T]], close: Callable[[_T], Awaitable[None]]
 ) -> _T:
-    """The first connection to any of some addresses, each tried a little after the one before, or once that failed.
+    """Race staggered connection attempts, return the first to succeed and close the others.
 
-    Raises what the last one to fail raised. Connections that are too many are closed.
+    If all fail, raise the last error.
     """
-    waiting = list(addresses)
-    trying: set[asyncio.Future[_T]] = set()
+    remaining = list(addresses)
+    attempts: set[asyncio.Future[_T]] = set()
     failure: BaseException = OSError("the host has no address")
     try:
-        while waiting or trying:
-            if waiting:
-                trying.add(asyncio.ensure_future(connect(waiting.pop(0))))
+        while remaining or attempts:
+            if remaining:
+                attempts.add(asyncio.ensure_future(connect(remaining.pop(0))))
             done, _ = await asyncio.wait(
-                trying, timeout=_STAGGER if waiting else None, return_when=asyncio.FIRST_COMPLETED
+                attempts, timeout=_STAGGER if remaining else None, return_when=asyncio.FIRST_COMPLETED
             )
             for future in done:
-                trying.discard(future)
+                attempts.discard(future)
                 if (error := future.exception()) is None:
                     return future.result()
                 failure = error
         raise failure
     finally:
-        for future in trying:
+        for future in attempts:
             future.cancel()
-        for left in await asyncio.gather(*trying, return_exceptions=True):
-            if not isinstance(left, BaseException):
-                await close(left)
+        for result in await asyncio.gather(*attempts, return_exceptions=True):
+            if not isinstance(result, BaseException):
+                await close(result)

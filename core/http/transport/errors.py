@@ -1,4 +1,4 @@
-"""What went wrong below HTTP, as one clear sentence with a stable code, a hint, and whether it may pass."""
+"""Convert transport exceptions to errors with a problem code, a message and a hint."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _NAMED: Final = f"name a certificate and its key in PEM form with {CERTIFICATE} 
 
 
 class TlsWords(Struct, frozen=True, kw_only=True):
-    """A stable code, one clear sentence, and what to do about it."""
+    """The description of a TLS failure."""
 
     code: ProblemCode
     message: str
@@ -58,7 +58,7 @@ _CERTIFICATE: Final[Mapping[int, tuple[str, str]]] = MappingProxyType(
         64: (_WRONG_NAME, _CHECK_NAME),
     }
 )
-"""What is wrong and what helps, by OpenSSL's code for the result of the verification (x509_vfy.h)."""
+"""Reason and hint for each OpenSSL verification code (x509_vfy.h)."""
 
 _HANDSHAKE: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
@@ -74,7 +74,7 @@ _HANDSHAKE: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         ),
     }
 )
-"""What went wrong and what helps, by OpenSSL's reason; the alerts are the server's own words."""
+"""Reason and hint for each OpenSSL error. Alerts come from the server."""
 
 _WANTED: Final = frozenset({"TLSV13_ALERT_CERTIFICATE_REQUIRED", "PEER_DID_NOT_RETURN_A_CERTIFICATE"})
 _NOT_ACCEPTED: Final[Mapping[str, str]] = MappingProxyType(
@@ -92,7 +92,7 @@ _NOT_ACCEPTED: Final[Mapping[str, str]] = MappingProxyType(
 
 
 def certificate_refusal(error: ssl.SSLCertVerificationError, host: str) -> TlsWords:
-    """What is wrong with the certificate of `host` (with its port). Who issued it is not in the exception."""
+    """Describe a rejected server certificate. The exception does not include the issuer."""
     text = getattr(error, "verify_message", "") or "it cannot be verified"
     reason, hint = _CERTIFICATE.get(getattr(error, "verify_code", -1), (text, _PROXY))
     return TlsWords(
@@ -101,7 +101,7 @@ def certificate_refusal(error: ssl.SSLCertVerificationError, host: str) -> TlsWo
 
 
 def handshake_failure(error: ssl.SSLError, host: str) -> TlsWords:
-    """Why no TLS connection to `host` (with its port) came about, or why the server ended it over our certificate."""
+    """Describe a failed handshake or a rejected client certificate."""
     reason = getattr(error, "reason", None) or ""
     if reason in _WANTED:
         return TlsWords(
@@ -115,45 +115,43 @@ def handshake_failure(error: ssl.SSLError, host: str) -> TlsWords:
             message=f"{host} does not accept the client certificate: {_NOT_ACCEPTED[reason]}",
             hint=f"look at the file that {CERTIFICATE} names; whoever runs the server says which certificates it takes",
         )
-    words, hint = _HANDSHAKE.get(
+    description, hint = _HANDSHAKE.get(
         reason, (reason or "the handshake failed", "the server at this address and port may not speak TLS")
     )
     return TlsWords(
-        code=ProblemCode.TLS_FAILURE, message=f"no TLS connection to {host} could be made: {words}", hint=hint
+        code=ProblemCode.TLS_FAILURE, message=f"no TLS connection to {host} could be made: {description}", hint=hint
     )
 
 
 _UNREACHABLE: Final = frozenset({errno.EHOSTUNREACH, errno.ENETUNREACH, errno.ENETDOWN, errno.EADDRNOTAVAIL})
 _DEEPEST: Final = 20
-"""Causes that are followed; a chain may lead in a circle."""
+"""Guards against cyclic exception chains."""
 _SLOW: Final = "try again; the server or the line to it is slow"
 _MORE_TIME: Final = "try again, or allow more time: TF_REGISTRY_CLIENT_TIMEOUT holds seconds"
 _RESET_HINT: Final = f"try again; a server that wants a client certificate ({CERTIFICATE}) may end it so, too"
 
 
 class TransportFailure(Struct, frozen=True, kw_only=True):
-    """One kind of failure at one host."""
+    """A classified transport error."""
 
     code: ProblemCode
     message: str
     hint: str = ""
     passing: bool = True
-    """Whether asking again can help."""
     answered: bool = False
-    """Whether the server did answer, with something that cannot be used."""
+    """Whether the server sent an invalid response rather than none."""
     host: str = ""
 
     def error(self, stage: Stage, cause: BaseException) -> SourceError:
-        """The error to raise or to keep."""
-        kind = BadAnswerError if self.answered else NoAnswerError
-        error = kind(self.message, stage=stage, hint=self.hint, code=self.code)
+        error_type = BadAnswerError if self.answered else NoAnswerError
+        error = error_type(self.message, stage=stage, hint=self.hint, code=self.code)
         error.host = self.host
         error.__cause__ = cause
         return error
 
 
 def explain_transport_error(error: Exception, *, host: str, in_body: bool) -> TransportFailure:
-    """Tell what an exception of the transport means. `in_body` is whether the answer had already begun."""
+    """Classify a transport exception. `in_body` is whether the response had already started."""
     return replace(_classify(error, host, in_body=in_body), host=host)
 
 
@@ -170,7 +168,6 @@ def _classify(error: Exception, host: str, *, in_body: bool) -> TransportFailure
 
 
 def with_issuer(failure: TransportFailure, issuer: str) -> TransportFailure:
-    """The same trouble with the name of who issued the certificate that was shown."""
     return replace(failure, message=f"{failure.message}; “{issuer}” issued it") if issuer else failure
 
 
@@ -184,8 +181,8 @@ def _causes(error: BaseException) -> Iterator[BaseException]:
 
 
 def _certificate(error: ssl.SSLCertVerificationError, host: str) -> TransportFailure:
-    words = certificate_refusal(error, host)
-    return TransportFailure(code=ProblemCode.TLS_CERTIFICATE, message=words.message, hint=words.hint, passing=False)
+    problem = certificate_refusal(error, host)
+    return TransportFailure(code=ProblemCode.TLS_CERTIFICATE, message=problem.message, hint=problem.hint, passing=False)
 
 
 def _by_system_error(error: BaseException, host: str) -> TransportFailure | None:
@@ -206,8 +203,8 @@ def _by_system_error(error: BaseException, host: str) -> TransportFailure | None
         case ssl.SSLWantReadError() | ssl.SSLWantWriteError():
             return None
         case ssl.SSLError():
-            words = handshake_failure(error, host)
-            return TransportFailure(code=words.code, message=words.message, hint=words.hint, passing=False)
+            problem = handshake_failure(error, host)
+            return TransportFailure(code=problem.code, message=problem.message, hint=problem.hint, passing=False)
         case ConnectionRefusedError():
             return TransportFailure(
                 code=ProblemCode.CONNECTION_REFUSED,
@@ -230,9 +227,9 @@ def _by_system_error(error: BaseException, host: str) -> TransportFailure | None
 def _by_kind(error: Exception, causes: list[BaseException], host: str, *, in_body: bool) -> TransportFailure:
     match error:
         case httpx.TimeoutException() | TimeoutError():
-            what = "stopped sending" if in_body else "did not answer in time"
+            reason = "stopped sending" if in_body else "did not answer in time"
             return TransportFailure(
-                code=ProblemCode.TIMEOUT, message=f"{host} {what}", hint=_SLOW if in_body else _MORE_TIME
+                code=ProblemCode.TIMEOUT, message=f"{host} {reason}", hint=_SLOW if in_body else _MORE_TIME
             )
         case httpx.RemoteProtocolError() if any(isinstance(cause, httpx.InvalidURL) for cause in causes):
             return TransportFailure(
@@ -248,7 +245,7 @@ def _by_kind(error: Exception, causes: list[BaseException], host: str, *, in_bod
                 hint="a proxy may have cut it; try again",
                 answered=True,
             )
-        case httpx.RemoteProtocolError() if len(causes) > 2:  # the parser's own error lies below
+        case httpx.RemoteProtocolError() if len(causes) > 2:  # caused by an HTTP parser error
             return TransportFailure(
                 code=ProblemCode.NOT_HTTP,
                 message=f"{host} answered with something that is not HTTP",

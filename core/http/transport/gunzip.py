@@ -1,4 +1,4 @@
-"""Gzip data as HTTP has it: any number of members in a row. It is loaded where a server sends some."""
+"""Multi-member gzip decoding. Imported only when a server sends gzip."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ __all__ = ["DamagedStreamError", "Gunzip"]
 
 
 class Gunzip:
-    """Any number of gzip members in a row, which are one content."""
+    """Decodes concatenated gzip members as one stream."""
 
     def __init__(self) -> None:
         self._member = GzipStream()
@@ -18,11 +18,11 @@ class Gunzip:
 
     @property
     def complete(self) -> bool:
-        """Whether what came so far ends where a member does."""
+        """Whether the input so far ends on a member boundary."""
         return self._member.ended or not self._begun
 
     def feed(self, data: bytes) -> Iterator[bytes]:
-        """What comes out of some more bytes. Raises DamagedStreamError."""
+        """Decompress more input. Raises DamagedStreamError."""
         while data:
             self._begun = True
             if self._member.ended:

@@ -1,4 +1,4 @@
-"""What governs HTTP: the clients' own settings and environment variables, and limits of ours."""
+"""HTTP settings, from Terraform's environment variables and Lockwarden's own limits."""
 
 from __future__ import annotations
 
@@ -15,40 +15,40 @@ _LONGEST_SUFFIX: Final = 200
 
 
 class HttpSettings(Struct, frozen=True, kw_only=True):
-    """Times in seconds. The CLI configuration's values, which win over the environment's, are the caller's to set."""
+    """HTTP settings, with times in seconds. The caller applies overrides from the CLI configuration."""
 
     metadata_timeout: float = 10.0
-    """For one exchange with its redirects and its body; waiting for a free slot does not count."""
+    """Covers one request with its redirects and body, but not the wait for a free slot."""
     metadata_retries: int = 1
     package_retries: int = 2
     package_stall: float = 30.0
-    """How long a package may take to begin, and how long it may pause."""
+    """Maximum wait for a download to start or continue."""
     package_timeout: float = 3600.0
-    """For one whole package; one that takes longer is given up and not tried again."""
+    """Maximum duration of a download. Exceeding it fails without a retry."""
     package_least: int = 60 * 1024
-    """Bytes that a package has to bring in each `package_window`; what comes slower is given up and not tried again."""
+    """Minimum bytes per `package_window`. A slower download fails without a retry."""
     package_window: float = 60.0
     documents_per_host: int = 8
-    """Requests at the same time."""
+    """Maximum concurrent requests."""
     packages_per_host: int = 6
-    """Downloads at the same time."""
+    """Maximum concurrent downloads."""
     insecure_http_hosts: frozenset[str] = frozenset()
-    """`host` or `host:port` in comparison form, for which the operator allows plain http."""
+    """Normalised `host` or `host:port` values for which the user allows plain HTTP."""
     offline: bool = False
-    """Whether nothing may be asked over the network."""
+    """Whether network access is disabled."""
     jitter: float = 0.0
-    """By which part of itself a wait before another attempt may grow, so that many do not come again together."""
+    """Maximum random fraction added to retry delays, to spread out retries."""
     user_agent: str = "lockwarden"
     ca_file: str = ""
     """SSL_CERT_FILE: certificates to trust instead of the system's."""
     ca_folders: str = ""
-    """SSL_CERT_DIR: folders of certificates to trust instead of the system's, separated like PATH."""
+    """SSL_CERT_DIR: certificate directories to trust instead of the system's, separated like PATH."""
     client_certificate: str = ""
-    """LOCKWARDEN_CLIENT_CERT: the path of the certificate for servers that ask for one."""
+    """LOCKWARDEN_CLIENT_CERT: path of the client certificate."""
     client_key: str = ""
-    """LOCKWARDEN_CLIENT_KEY: the path of its private key; empty when the certificate's file holds it."""
+    """LOCKWARDEN_CLIENT_KEY: path of its private key, if stored separately."""
     proxies: Mapping[str, str] = {}
-    """The proxies to go through, by scheme, and by `no` the hosts that are asked without one."""
+    """Proxy URLs by scheme. The `no` entry lists the hosts that bypass them."""
 
     @classmethod
     def from_environment(
@@ -60,10 +60,9 @@ class HttpSettings(Struct, frozen=True, kw_only=True):
         offline: bool = False,
         proxies: Mapping[str, str] | None = None,
     ) -> Self:
-        """Read the variables that the clients read, and two of our own for a client certificate.
+        """Read Terraform's HTTP variables and Lockwarden's client certificate variables.
 
-        `proxies` are those of the process, by scheme. As with the clients, a value that is not a positive number is
-        ignored.
+        As in Terraform, numeric variables are ignored unless they are positive integers.
         """
         return cls(
             metadata_timeout=float(_positive(environ, "TF_REGISTRY_CLIENT_TIMEOUT", 10)),
@@ -86,7 +85,7 @@ def _positive(environ: Mapping[str, str], name: str, default: int) -> int:
 
 
 def _with_suffix(user_agent: str, suffix: str) -> str:
-    """The user agent with what the operator appends; what could not stand in a header is ignored."""
+    """Append the user's suffix, unless it would be invalid in a header."""
     text = suffix.strip()
     usable = text.isascii() and text.isprintable() and len(text) <= _LONGEST_SUFFIX
     return f"{user_agent} {text}" if text and usable else user_agent

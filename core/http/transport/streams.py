@@ -1,8 +1,7 @@
-"""Connections that read as much at once as is there, for packages: several TLS records a time instead of one.
+"""An httpcore backend that reads several TLS records at once, for faster downloads.
 
-The usual backend of httpcore gives every record of 16 KiB on its own, and each costs the way up through all layers. A
-TCP connection to an address is httpcore's own; TLS is done here, with Python's `ssl`, whose context decides what is
-trusted.
+The default backend passes each 16 KiB record through every layer separately. This one uses httpcore for TCP and the
+`ssl` module for TLS. The SSL context still decides which certificates are trusted.
 """
 
 from __future__ import annotations
@@ -17,14 +16,13 @@ import httpcore
 from lockwarden.core.http.transport.dns import NameLookups, first_connected
 
 _ENCRYPTED: Final = 256 * 1024
-"""Bytes that are taken from the network at once."""
 
 
 class WideReads(httpcore.AsyncNetworkBackend):
     """Opens TCP connections whose TLS reads several records at once."""
 
     def __init__(self, network: httpcore.AsyncNetworkBackend | None = None) -> None:
-        """`network` opens the TCP connections in the place of httpcore's own."""
+        """`network` replaces httpcore's default TCP backend."""
         self._network = network or httpcore.AnyIOBackend()
         self._names = NameLookups()
 
@@ -36,7 +34,7 @@ class WideReads(httpcore.AsyncNetworkBackend):
         local_address: str | None = None,
         socket_options: Iterable[httpcore.SOCKET_OPTION] | None = None,
     ) -> httpcore.AsyncNetworkStream:
-        """A plain connection, on which TLS can be started."""
+        """Open a TCP connection that can be upgraded to TLS."""
         try:
             async with asyncio.timeout(timeout):
                 addresses = await self._names.addresses(host)
@@ -47,7 +45,7 @@ class WideReads(httpcore.AsyncNetworkBackend):
         stream = await first_connected(
             addresses,
             lambda address: self._network.connect_tcp(address, port, timeout, local_address, socket_options),
-            lambda late: late.aclose(),
+            lambda unused: unused.aclose(),
         )
         return _Plain(stream)
 
@@ -57,16 +55,14 @@ class WideReads(httpcore.AsyncNetworkBackend):
         timeout: float | None = None,
         socket_options: Iterable[httpcore.SOCKET_OPTION] | None = None,
     ) -> httpcore.AsyncNetworkStream:
-        """As httpcore does it."""
         return await self._network.connect_unix_socket(path, timeout, socket_options)
 
     async def sleep(self, seconds: float) -> None:
-        """As httpcore does it."""
         await self._network.sleep(seconds)
 
 
 class _Plain(httpcore.AsyncNetworkStream):
-    """A connection as httpcore has it, but for the TLS that may be started on it."""
+    """Wraps an httpcore stream to replace its `start_tls`."""
 
     def __init__(self, stream: httpcore.AsyncNetworkStream) -> None:
         self._stream = stream
@@ -86,7 +82,7 @@ class _Plain(httpcore.AsyncNetworkStream):
         stream = _Encrypted(self, ssl_context, server_hostname)
         try:
             await stream.shake_hands(timeout)
-        except BaseException:  # a cancellation too: nobody else knows the connection yet
+        except BaseException:  # includes cancellation, since the pool does not own the connection yet
             await self.aclose()
             raise
         return stream
@@ -105,7 +101,7 @@ class _Encrypted(_Plain):
         self._ssl = context.wrap_bio(self._incoming, self._outgoing, server_hostname=name)
 
     async def shake_hands(self, timeout: float | None) -> None:
-        """Agree on keys and check the server's certificate, each step within `timeout` seconds."""
+        """Perform the TLS handshake. `timeout` applies to each step."""
         while True:
             try:
                 self._ssl.do_handshake()
@@ -120,27 +116,27 @@ class _Encrypted(_Plain):
 
     async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
         if self._incoming.pending or self._ssl.pending():
-            await asyncio.sleep(0)  # what is read now needs no waiting: everybody else gets a turn before
-        got: list[bytes] = []
-        left = max_bytes
-        while left:
+            await asyncio.sleep(0)  # a buffered read never blocks, so let other tasks run first
+        chunks: list[bytes] = []
+        remaining = max_bytes
+        while remaining:
             try:
-                piece = self._ssl.read(left)
+                chunk = self._ssl.read(remaining)
             except ssl.SSLWantReadError:
-                if got:
+                if chunks:
                     break
                 await self._flush(timeout)
                 await self._feed(timeout)
                 continue
             except (ssl.SSLEOFError, ssl.SSLZeroReturnError):
-                break  # the end; whether it comes too early, HTTP knows
+                break  # the HTTP layer detects truncation
             except ssl.SSLError as error:
                 raise httpcore.ReadError(str(error)) from error
-            if not piece:
+            if not chunk:
                 break
-            got.append(piece)
-            left -= len(piece)
-        return b"".join(got)
+            chunks.append(chunk)
+            remaining -= len(chunk)
+        return b"".join(chunks)
 
     async def write(self, buffer: bytes, timeout: float | None = None) -> None:
         try:

@@ -1,4 +1,4 @@
-"""Which certificates are trusted, and who issued one that is not."""
+"""Load trusted CA certificates, and identify the issuer of an untrusted certificate."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ _LONGEST: Final = 200
 
 
 def tls_context(*, ca_file: str = "", ca_folders: str = "") -> ssl.SSLContext:
-    """A client's context of TLS 1.2 or newer that trusts what the system trusts.
+    """Create a client context for TLS 1.2 or later that uses the system trust store.
 
-    `ca_file` (SSL_CERT_FILE) and `ca_folders` (SSL_CERT_DIR) each replace their part of the system's certificates, as
-    for the clients. Raises InputError when they cannot be read.
+    As in Terraform, `ca_file` (SSL_CERT_FILE) and `ca_directories` (SSL_CERT_DIR) each replace the corresponding system
+    default. Raises InputError if they cannot be read.
     """
     if ca_file or ca_folders:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -41,8 +41,8 @@ def tls_context(*, ca_file: str = "", ca_folders: str = "") -> ssl.SSLContext:
         elif defaults.cafile:
             context.load_verify_locations(cafile=defaults.cafile)
         if ca_folders:
-            for folder in ca_folders.split(os.pathsep):
-                _load_folder(context, Path(folder))
+            for directory in ca_folders.split(os.pathsep):
+                _load_folder(context, Path(directory))
         elif defaults.capath:
             context.load_verify_locations(capath=defaults.capath)
     else:
@@ -52,7 +52,7 @@ def tls_context(*, ca_file: str = "", ca_folders: str = "") -> ssl.SSLContext:
 
 
 def _system_context() -> ssl.SSLContext:
-    import truststore  # whoever names the certificates does without
+    import truststore  # not needed with custom CA certificates
 
     try:
         return truststore.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -71,7 +71,7 @@ def _load_file(context: ssl.SSLContext, ca_file: str) -> None:
 
 
 def _load_folder(context: ssl.SSLContext, folder: Path) -> None:
-    """Trust the certificates in every file of the folder; like the clients, without a look at the files' names."""
+    """Load certificates from every file regardless of its name, as Terraform does."""
     try:
         paths = sorted(folder.iterdir())[:_MOST_FILES] if str(folder) != "." else []
     except OSError as error:
@@ -83,18 +83,18 @@ def _load_folder(context: ssl.SSLContext, folder: Path) -> None:
     for path in paths:
         try:
             status = path.stat()
-            known = (status.st_dev, status.st_ino)  # most systems have each file twice, the second time as a link
-            if stat.S_ISREG(status.st_mode) and status.st_size <= _LARGEST_FILE and known not in seen:
-                seen.add(known)
+            file_id = (status.st_dev, status.st_ino)  # most systems also have a symlink to each file
+            if stat.S_ISREG(status.st_mode) and status.st_size <= _LARGEST_FILE and file_id not in seen:
+                seen.add(file_id)
                 context.load_verify_locations(cafile=path)
         except (OSError, ValueError):
-            continue  # as for the clients, a folder may hold other things too
+            continue  # like Terraform, ignore files that are not certificates
 
 
 async def issuer_shown_by(host: str, port: int, *, seconds: float) -> str:
-    """The issuer of the certificate that a server shows, or the empty string where it cannot be learned.
+    """Return the issuer of a server's certificate, or an empty string on failure.
 
-    Shakes hands once more without any check, sends nothing, and trusts nothing: the name is for a message.
+    This makes an unverified handshake and sends no data. Use the result only in messages.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
@@ -112,7 +112,7 @@ async def issuer_shown_by(host: str, port: int, *, seconds: float) -> str:
 
 
 def issuer_name(certificate: bytes) -> str:
-    """The issuer's common name, unit and organisation, or the empty string where they cannot be read. Hostile text."""
+    """Return the issuer's common name, unit and organisation as untrusted text. Empty if they cannot be parsed."""
     try:
         (_, body), *_ = _elements(certificate)
         (_, signed), *_ = _elements(body)
@@ -133,17 +133,17 @@ def _attributes(name: bytes) -> Iterator[tuple[bytes, str]]:
 
 
 def _elements(data: bytes) -> Iterator[tuple[int, bytes]]:
-    """Tag and content of each DER element in a row. Raises ValueError where one runs past the end."""
-    at = 0
-    while at < len(data):
-        tag = data[at]
-        length = data[at + 1]
-        at += 2
+    """Yield the tag and content of each DER element. Raises ValueError if one is truncated."""
+    offset = 0
+    while offset < len(data):
+        tag = data[offset]
+        length = data[offset + 1]
+        offset += 2
         if length >= 0x80:
             size = length & 0x7F
-            length = int.from_bytes(data[at : at + size], "big")
-            at += size
-        if at + length > len(data):
+            length = int.from_bytes(data[offset : offset + size], "big")
+            offset += size
+        if offset + length > len(data):
             raise ValueError("an element runs past the end")
-        yield tag, data[at : at + length]
-        at += length
+        yield tag, data[offset : offset + length]
+        offset += length

@@ -1,4 +1,4 @@
-"""A folder of packages on this machine as a source: what filesystem mirrors and unpacked providers have in common."""
+"""Release lookup shared by filesystem mirrors and unpacked provider directories."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from lockwarden.core.values.versions import Version
 
 
 class LocalFolder:
-    """A folder in which each provider is searched for once, however many of its versions are asked for."""
+    """A package directory that is scanned once per provider."""
 
     def __init__(self, reading: FolderReading, source: SourceRef, *, packed: bool) -> None:
         self._reading = reading
@@ -36,18 +36,18 @@ class LocalFolder:
         examine: Callable[[LocalPackage], Awaitable[ExaminedFolder]],
         report: Report,
     ) -> OpenRelease:
-        """Find the packages of one version; `examine` hashes one of them when it is asked for."""
+        """Find the packages of one version. `examine` hashes them on demand."""
         report(LookupStarted(address=address, version=version, source=self._source.id))
         try:
-            found = await self._found.get(address, lambda: asyncio.to_thread(self._search, address))
+            provider = await self._found.get(address, lambda: asyncio.to_thread(self._search, address))
         except SourceError as error:
             return AbsentRelease.of_error(
                 self._source, error, self._in_its_place(error), address=address, version=version
             )
-        problems = layout_problems(found, version, self._reading.base, self._source)
-        packages = found.of_version(version)
+        problems = layout_problems(provider, version, self._reading.base, self._source)
+        packages = provider.of_version(version)
         if not packages:
-            return AbsentRelease(self._source, Outcome.NOT_THERE, self._absent(address, version, found), problems)
+            return AbsentRelease(self._source, Outcome.NOT_THERE, self._absent(address, version, provider), problems)
         return LocalRelease(
             source=self._source,
             address=address,
@@ -62,7 +62,7 @@ class LocalFolder:
         return self._reading.search(address, packed=self._packed)
 
     def _in_its_place(self, error: SourceError) -> tuple[Problem, ...]:
-        """That something else is where the folder should be, which is told although it answers the question."""
+        """Warn if the path is not a directory, which a "not found" result alone would hide."""
         if not isinstance(error, NotThereError) or error.code is None:
             return ()
         problem = Problem(

@@ -1,11 +1,9 @@
-"""Finds the packages of one provider in a folder, by the rules of the clients' search for local packages.
+"""Find a provider's packages in a local directory, as in OpenTofu's `getproviders/filesystem_search.go`.
 
-Two layouts exist below the base folder: `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH` is a folder (unpacked), and
-`HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` is a file (packed). Names are normalised as in
-addresses. Links are followed for the base folder and for the package itself, nowhere between. Unlike the clients,
-which walk the whole tree, only the provider's own folders are entered. Nothing is ever written.
-
-Rules: OpenTofu, `internal/getproviders/filesystem_search.go`.
+The unpacked layout is `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH`, and the packed layout is
+`HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip`. Names are normalised like addresses. Symlinks are
+followed only for the base directory and the package itself. Unlike OpenTofu, this enters only the provider's own
+directories. It never writes.
 """
 
 from __future__ import annotations
@@ -33,7 +31,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.versions import Version
 
 MAX_ENTRIES: Final = 100_000
-"""Names that are read in search of one provider. The largest mirrors hold some thousand packages of one provider."""
+"""Maximum entries scanned per provider. The largest mirrors have a few thousand."""
 
 _SUFFIX: Final = ".zip"
 _LINK: Final = "it is a link, which the clients do not follow there"
@@ -41,14 +39,14 @@ _NAME: Final = "its name has no version or no platform that could be used"
 
 
 class _Kind(Enum):
-    """What a name in a folder stands for."""
+    """The type of a directory entry."""
 
     FOLDER = auto()
     LINK_TO_FOLDER = auto()
     FILE = auto()
-    """Anything else that exists, links followed."""
+    """Any other existing entry, after following symlinks."""
     NOTHING = auto()
-    """A link that leads nowhere, or something that may not be looked at."""
+    """A broken symlink, or an entry that cannot be accessed."""
 
 
 def _kind(path: Path) -> _Kind:
@@ -61,54 +59,54 @@ def _kind(path: Path) -> _Kind:
 
 
 class LocalPackage(Struct, frozen=True, kw_only=True):
-    """One package in a folder, by its name; nothing of it was read."""
+    """A package identified by its path. Its content has not been read."""
 
     version: Version
     platform: Platform
     path: Path
     packed: bool
-    """An archive; otherwise a folder."""
+    """True for an archive, False for a directory."""
 
 
 class LocalProvider(Struct, frozen=True, kw_only=True):
-    """What a folder holds of one provider."""
+    """The entries that a directory has for one provider."""
 
     packages: tuple[LocalPackage, ...]
-    """In the order in which the clients come across them; the first of a version and platform is the one they use."""
+    """In Terraform's search order. It uses the first match for a version and platform."""
     folders: tuple[Path, ...]
-    """The folders that stand for the provider: one, unless names differ in case or Unicode form only."""
+    """The provider's directories. There are several if their names differ only in case or Unicode normalisation."""
     ignored: tuple[str, ...]
-    """Paths below the base that look like part of the provider and that the clients pass over, each with the reason."""
+    """Relative paths that resemble packages but that Terraform ignores, each with the reason."""
 
     def of_version(self, version: Version) -> tuple[LocalPackage, ...]:
-        """The packages of one version, metadata included, in the clients' order."""
+        """Return the packages of an exact version, including build metadata, in search order."""
         return tuple(package for package in self.packages if package.version == version)
 
 
 def find_provider(
     base: Path, address: ProviderAddress, *, packed: bool = True, limit: int = MAX_ENTRIES
 ) -> LocalProvider:
-    """Search `base` for the packages of one provider, archives among them only if `packed`. It blocks.
+    """Search `base` for a provider's packages, including archives only if `packed`. This blocks.
 
-    Raises NotThereError when something else is in the folder's place, which the clients take for an empty one, and
-    NoAnswerError when nothing is there, or it cannot be read, or holds more than `limit` names on the way.
+    Raises NotThereError if `base` is not a directory, which Terraform treats as empty. Raises NoAnswerError if it is
+    missing or unreadable, or if the search exceeds `limit` entries.
     """
     if _is_no_folder(base):
         raise _no_folder(base)
     search = _Search(address, packed, limit)
-    found: list[LocalPackage] = []
-    folders: list[Path] = []
+    packages: list[LocalPackage] = []
+    directories: list[Path] = []
     for host in search.folders(base, search.is_host):
         for namespace in search.folders(host, search.is_namespace):
-            for folder in search.folders(namespace, search.is_type):
-                folders.append(folder)
-                found += search.packages(folder)
-    ignored = tuple(f"{below(base, path)}: {why}" for path, why in search.ignored)
-    return LocalProvider(packages=tuple(found), folders=tuple(folders), ignored=ignored)
+            for directory in search.folders(namespace, search.is_type):
+                directories.append(directory)
+                packages += search.packages(directory)
+    ignored = tuple(f"{below(base, path)}: {reason}" for path, reason in search.ignored)
+    return LocalProvider(packages=tuple(packages), folders=tuple(directories), ignored=ignored)
 
 
 def _is_no_folder(base: Path) -> bool:
-    """Whether something else is in a folder's place: a file, or a link that leads to no folder."""
+    """Check for a file, or a symlink that does not resolve to a directory."""
     try:
         return base.is_symlink() if _kind(base) is _Kind.NOTHING else _kind(base) is _Kind.FILE
     except (OSError, ValueError):
@@ -116,7 +114,7 @@ def _is_no_folder(base: Path) -> bool:
 
 
 class _Search:
-    """One search for one provider, which counts the names that it reads."""
+    """A search for one provider, with a limit on the entries scanned."""
 
     def __init__(self, address: ProviderAddress, packed: bool, limit: int) -> None:
         self.address = address
@@ -198,7 +196,7 @@ class _Search:
         return f"terraform-provider-{self.address.type}_"
 
     def _entries(self, folder: Path) -> list[Path]:
-        """What the folder holds, in the order of the clients' walk: by the bytes of the names."""
+        """List a directory in byte order, as Terraform does."""
         names: list[str] = []
         try:
             with os.scandir(folder) as scan:
@@ -220,7 +218,7 @@ def _version(text: str) -> Version | None:
 
 
 def _platform(text: str) -> Platform | None:
-    # A name that is not text cannot be a platform that anyone asks for, and cannot be written to a report either.
+    # An unprintable name cannot be a requested platform or be written to a report.
     if not text.isprintable():
         return None
     try:
@@ -230,12 +228,12 @@ def _platform(text: str) -> Platform | None:
 
 
 def below(base: Path, path: Path) -> str:
-    """The path from `base` on, with bytes that are not text spelled out."""
+    """Return `path` relative to `base`, escaping undecodable bytes."""
     return str(path.relative_to(base)).encode("utf-8", "backslashreplace").decode()
 
 
 def _lowered(name: str) -> str:
-    """Lower case letter by letter, as Go does it: no letter becomes two, and none depends on its neighbours."""
+    """Lower-case each character independently, without expanding any into two."""
     return "".join(char.lower()[0] for char in name)
 
 
@@ -250,9 +248,9 @@ def _unreadable(folder: Path, error: OSError | ValueError) -> NoAnswerError:
 
 
 def _no_folder(base: Path) -> NotThereError:
-    what = "a link that leads to no folder" if base.is_symlink() else "a file and no folder"
+    description = "a link that leads to no folder" if base.is_symlink() else "a file and no folder"
     return NotThereError(
-        f"{base} is {what}, and the clients find nothing in it",
+        f"{base} is {description}, and the clients find nothing in it",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_UNREADABLE,
         hint="name the folder that directly holds the registries' host names",

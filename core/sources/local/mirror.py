@@ -1,7 +1,4 @@
-"""A filesystem mirror: a folder of packages, packed or unpacked, that clients install from without asking anybody.
-
-The folder is read and hashed in place, and never written to.
-"""
+"""The filesystem mirror source. Packages are hashed in place, and the mirror is never modified."""
 
 from __future__ import annotations
 
@@ -29,7 +26,7 @@ from lockwarden.core.values.versions import Version
 
 
 class FilesystemMirrorSource:
-    """The packages in `folder`, in both layouts."""
+    """A mirror directory in the packed or unpacked layout."""
 
     def __init__(
         self,
@@ -39,7 +36,7 @@ class FilesystemMirrorSource:
         id: str = "",  # noqa: A002 - the port's word
         reading: FolderReading | None = None,
     ) -> None:
-        """Without an `id` the source is called by the folder's name; without a `reading` the folder itself is read."""
+        """`id` defaults to the directory's name, and `reader` to reading from disk."""
         location = str(folder)
         self.ref = SourceRef(id=id or folder.name or location, kind=SourceKind.FILESYSTEM_MIRROR, location=location)
         self._reading = reading or OnDisk(folder, store)
@@ -53,7 +50,6 @@ class FilesystemMirrorSource:
         platforms: Sequence[Platform],  # noqa: ARG002 - one look at the names shows every platform
         report: Report,
     ) -> OpenRelease:
-        """Search the folder for the provider and pick the packages of one version."""
         examine = partial(self._examine, provider_type=address.type)
         return await self._folder.open(address, version, examine=examine, report=report)
 
@@ -68,7 +64,7 @@ class FilesystemMirrorSource:
 
 
 def _examined(package: LocalPackage, stored: KnownPackage, *, source: SourceRef, provider_type: str) -> ExaminedFolder:
-    facts, location, platform = stored.facts, str(package.path), package.platform
+    metadata, location, platform = stored.facts, str(package.path), package.platform
     return ExaminedFolder(
         package=PackageFacts(
             platform=platform,
@@ -76,15 +72,15 @@ def _examined(package: LocalPackage, stored: KnownPackage, *, source: SourceRef,
             location=location,
             size=stored.size,
             zh=stored.zh,
-            h1_archive=None if facts is None else facts.h1_archive,
-            h1_directory=None if facts is None else facts.h1_directory,
+            h1_archive=None if metadata is None else metadata.h1_archive,
+            h1_directory=None if metadata is None else metadata.h1_directory,
             client_refusal=stored_refusal(stored, provider_type),
             detail=unhashable(stored),
         ),
         observations=tuple(
             archive_observations(
                 stored.zh,
-                facts,
+                metadata,
                 source=source.id,
                 platform=platform,
                 location=location,
@@ -96,12 +92,12 @@ def _examined(package: LocalPackage, stored: KnownPackage, *, source: SourceRef,
 
 
 def _unread(package: LocalPackage, error: SourceError, source: SourceRef) -> ExaminedFolder:
-    unread = isinstance(error, NoAnswerError)
+    is_unreadable = isinstance(error, NoAnswerError)
     cause = Cause(code=error.code or ProblemCode.PACKAGE_FAILED, source=source.id, subject=str(package.path))
     return ExaminedFolder(
         package=PackageFacts(
             platform=package.platform,
-            outcome=Outcome.NO_ANSWER if unread else Outcome.ANSWERED,
+            outcome=Outcome.NO_ANSWER if is_unreadable else Outcome.ANSWERED,
             location=str(package.path),
             detail=error.message,
             cause=cause,

@@ -1,4 +1,4 @@
-"""How a folder of packages is read: on disk, or as somebody else is to tell."""
+"""Access to a package directory, either on disk or through a recording."""
 
 from __future__ import annotations
 
@@ -14,43 +14,40 @@ from lockwarden.core.values.addresses import ProviderAddress
 
 
 class FolderReading(Protocol):
-    """Finds the packages of a folder, and says what they are."""
+    """Finds and inspects the packages in a directory."""
 
     @property
     def base(self) -> Path:
-        """What the places of packages are below."""
+        """The root of all package paths."""
         ...
 
     def search(self, address: ProviderAddress, *, packed: bool) -> LocalProvider:
-        """As `find_provider` does; it may block. Raises NotThereError and NoAnswerError."""
+        """Search like `find_provider`. May block. Raises NotThereError or NoAnswerError."""
         ...
 
     async def archive(self, package: LocalPackage) -> KnownPackage:
-        """What a packed package is. Raises NoAnswerError and BadAnswerError as `PackageStore.adopt` does."""
+        """Inspect a packed package. Raises like `PackageStore.inspect_path`."""
         ...
 
     async def unpacked(self, package: LocalPackage) -> FolderFacts:
-        """What an unpacked package holds. Raises ArchiveError as `inspect_folder` does."""
+        """Inspect an unpacked package. Raises like `inspect_directory`."""
         ...
 
 
 class OnDisk:
-    """The folder itself. `store` has to be there where packed packages are looked for."""
+    """Reads from disk. Inspecting archives requires a `store`."""
 
     def __init__(self, folder: Path, store: PackageStore | None = None) -> None:
         self.base = folder
         self._store = store
 
     def search(self, address: ProviderAddress, *, packed: bool) -> LocalProvider:
-        """Look into the folder."""
         return find_provider(self.base, address, packed=packed)
 
     async def archive(self, package: LocalPackage) -> KnownPackage:
-        """Hash a package that is an archive."""
         if self._store is None:
             raise RuntimeError("an archive is to be read where only folders are packages")
         return await self._store.adopt(package.path)
 
     async def unpacked(self, package: LocalPackage) -> FolderFacts:
-        """Hash a package that is a folder."""
         return await stoppable(lambda stop: inspect_folder(package.path, stop=stop))

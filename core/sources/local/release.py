@@ -1,6 +1,6 @@
-"""One provider version in a folder on this machine: which packages there are, and what each hashes to.
+"""Hash the packages of one provider version in a local directory.
 
-Nobody vouches for what lies in a folder: no package is promised anything, and a client installs what it finds.
+A directory provides no checksums or signatures, so it does not authenticate its packages.
 """
 
 from __future__ import annotations
@@ -34,11 +34,11 @@ from lockwarden.core.values.versions import Version
 _NOTHING: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 _SHOWN: Final = 5
 _OUR_LIMITS: Final = frozenset({ArchiveFault.TOO_MANY_FILES, ArchiveFault.TOO_LARGE, ArchiveFault.SPECIAL_FILE})
-"""Reasons for which a folder was not hashed that would not stop a client."""
+"""Errors that stop Lockwarden from hashing a directory but would not stop Terraform."""
 
 
 class ExaminedFolder(Struct, frozen=True, kw_only=True):
-    """What looking at one package gave."""
+    """The result of checking one package."""
 
     package: PackageFacts
     observations: tuple[tuple[Hash, Observation], ...] = ()
@@ -47,26 +47,25 @@ class ExaminedFolder(Struct, frozen=True, kw_only=True):
 
 @dataclass(kw_only=True)
 class LocalRelease:
-    """The packages of one provider version, examined one by one."""
+    """A provider version in a local directory, hashed on demand."""
 
     source: SourceRef
     address: ProviderAddress
     version: Version
     found: Mapping[Platform, LocalPackage]
-    """The one package of each platform that a client would use."""
+    """The package that Terraform would use for each platform."""
     examine: Callable[[LocalPackage], Awaitable[ExaminedFolder]]
-    """Looks at one package; failures are part of what it gives."""
+    """Inspects one package, returning failures in the result."""
     report: Report
     problems: tuple[Problem, ...] = ()
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """The platforms that the folder holds packages for."""
         return frozenset(self.found)
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        """Nothing: a folder lists no hashes."""
+        """Always empty, because a directory lists no hashes."""
         return _NOTHING
 
     @cached_property
@@ -75,7 +74,7 @@ class LocalRelease:
         return CheckedPackages(reports, self._look_at)
 
     async def check(self, platform: Platform) -> None:
-        """Hash the package of one platform, once."""
+        """Hash a platform's package at most once."""
         await self._packages.check(platform)
 
     async def _look_at(self, platform: Platform) -> ExaminedFolder:
@@ -85,28 +84,28 @@ class LocalRelease:
         return await self.examine(package)
 
     def source_answer(self) -> SourceAnswer:
-        """What is known so far, packages in the order of their platforms."""
-        known = self._packages.in_order
+        """Return the results so far, sorted by platform."""
+        results = self._packages.in_order
         return SourceAnswer(
             source=self.source,
             outcome=Outcome.ANSWERED,
-            observations=tuple(observation for examined in known for observation in examined.observations),
-            packages=tuple(examined.package for examined in known),
+            observations=tuple(observation for examined in results for observation in examined.observations),
+            packages=tuple(examined.package for examined in results),
             platforms=self.platforms,
-            problems=(*self.problems, *(problem for examined in known for problem in examined.problems)),
+            problems=(*self.problems, *(problem for examined in results for problem in examined.problems)),
         )
 
 
 async def examine_folder(
     package: LocalPackage, reading: FolderReading, *, source: SourceRef, provider_type: str
 ) -> ExaminedFolder:
-    """Hash an unpacked package. Only an `h1` can be had, and the folder may change the moment after."""
+    """Compute an unpacked package's `h1`. The directory may change afterwards."""
     location = str(package.path)
     try:
-        facts = await reading.unpacked(package)
+        metadata = await reading.unpacked(package)
     except ArchiveError as error:
         return _unhashable(package, error, source)
-    problem = executable_problem(facts.executables, provider_type, platform=package.platform, source=source.id)
+    problem = executable_problem(metadata.executables, provider_type, platform=package.platform, source=source.id)
     computed = ComputedLocally(
         source=source.id,
         platform=package.platform,
@@ -120,30 +119,30 @@ async def examine_folder(
             outcome=Outcome.ANSWERED,
             location=location,
             basis=Basis.DIRECTORY,
-            h1_directory=facts.h1,
+            h1_directory=metadata.h1,
             client_refusal="" if problem is None else no_executable(provider_type),
         ),
-        observations=((facts.h1, computed),),
+        observations=((metadata.h1, computed),),
         problems=() if problem is None else (problem,),
     )
 
 
 def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -> ExaminedFolder:
-    unread = error.code in {
+    is_unreadable = error.code in {
         ArchiveFault.UNREADABLE,
         ArchiveFault.NOT_A_FOLDER,
         ArchiveFault.CHANGED,
         ArchiveFault.STOPPED,
     }
     cause = Cause(code=package_code(error.code), source=source.id, subject=str(package.path))
-    refusal = "" if unread or error.code in _OUR_LIMITS else f"its content cannot be hashed: {error.message}"
+    rejection = "" if is_unreadable or error.code in _OUR_LIMITS else f"its content cannot be hashed: {error.message}"
     return ExaminedFolder(
         package=PackageFacts(
             platform=package.platform,
-            outcome=Outcome.NO_ANSWER if unread else Outcome.ANSWERED,
+            outcome=Outcome.NO_ANSWER if is_unreadable else Outcome.ANSWERED,
             location=str(package.path),
             basis=Basis.DIRECTORY,
-            client_refusal=refusal,
+            client_refusal=rejection,
             detail=error.message,
             cause=cause,
         ),
@@ -161,7 +160,7 @@ def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -
 
 
 def first_of_each(packages: Sequence[LocalPackage]) -> dict[Platform, LocalPackage]:
-    """The package of each platform that a client comes across first, which is the one that it uses."""
+    """Select the package that Terraform would use for each platform."""
     first: dict[Platform, LocalPackage] = {}
     for package in packages:
         first.setdefault(package.platform, package)
@@ -169,11 +168,11 @@ def first_of_each(packages: Sequence[LocalPackage]) -> dict[Platform, LocalPacka
 
 
 def layout_problems(found: LocalProvider, version: Version, base: Path, source: SourceRef) -> tuple[Problem, ...]:
-    """Twins, copies and names that the clients pass over, as problems."""
-    told: list[tuple[ProblemCode, Severity, str, str]] = []
+    """Report duplicate directories, duplicate packages and entries that Terraform ignores."""
+    findings: list[tuple[ProblemCode, Severity, str, str]] = []
     if len(found.folders) > 1:
-        names = ", ".join(f"“{below(base, folder)}”" for folder in found.folders[:_SHOWN])
-        told.append(
+        names = ", ".join(f"“{below(base, directory)}”" for directory in found.folders[:_SHOWN])
+        findings.append(
             (
                 ProblemCode.TWIN_FOLDERS,
                 Severity.WARNING,
@@ -183,10 +182,10 @@ def layout_problems(found: LocalProvider, version: Version, base: Path, source: 
         )
     packages = found.of_version(version)
     for platform, used in first_of_each(packages).items():
-        others = [package for package in packages if package.platform == platform and package != used]
-        if others:
-            names = ", ".join(f"“{below(base, each.path)}”" for each in others[:_SHOWN])
-            told.append(
+        duplicates = [package for package in packages if package.platform == platform and package != used]
+        if duplicates:
+            names = ", ".join(f"“{below(base, duplicate.path)}”" for duplicate in duplicates[:_SHOWN])
+            findings.append(
                 (
                     ProblemCode.SEVERAL_COPIES,
                     Severity.WARNING,
@@ -200,7 +199,7 @@ def layout_problems(found: LocalProvider, version: Version, base: Path, source: 
     if found.ignored:
         rest = len(found.ignored) - _SHOWN
         more = f", and {rest} more" if rest > 0 else ""
-        told.append(
+        findings.append(
             (
                 ProblemCode.ENTRIES_PASSED_OVER,
                 Severity.NOTE,
@@ -210,5 +209,5 @@ def layout_problems(found: LocalProvider, version: Version, base: Path, source: 
         )
     return tuple(
         Problem(code=code, severity=severity, message=message, hint=hint, source=source.id)
-        for code, severity, message, hint in told
+        for code, severity, message, hint in findings
     )

@@ -1,7 +1,7 @@
-"""Packages that a client has unpacked already: its plugin cache, and what is installed under `.terraform/providers`.
+"""Sources for the plugin cache and `.terraform/providers`.
 
-Both have the unpacked layout of a filesystem mirror; archives in them are nothing to the clients. What lies there may
-have been changed since it was installed, and only an `h1` can be computed from it.
+Both use the unpacked mirror layout, and Terraform ignores archives in them. Their content may have changed since
+installation, and only an `h1` can be computed.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from lockwarden.core.values.versions import Version
 
 
 class UnpackedProvidersSource:
-    """The unpacked packages in `folder`; `kind` is PLUGIN_CACHE or INSTALLED."""
+    """A directory of unpacked providers. `kind` is PLUGIN_CACHE or INSTALLED."""
 
     def __init__(
         self,
@@ -32,10 +32,7 @@ class UnpackedProvidersSource:
         id: str = "",  # noqa: A002 - the port's word
         reading: FolderReading | None = None,
     ) -> None:
-        """Without an `id` the source is called by the folder's name, with its parent's for installed providers.
-
-        Without a `reading` the folder itself is read.
-        """
+        """`id` defaults to the last part of the path, or the last two if INSTALLED. `reader` defaults to the disk."""
         location = str(folder)
         name = "/".join(folder.parts[-2:]) if kind is SourceKind.INSTALLED else folder.name
         self.ref = SourceRef(id=id or name or location, kind=kind, location=location)
@@ -50,6 +47,5 @@ class UnpackedProvidersSource:
         platforms: Sequence[Platform],  # noqa: ARG002 - one look at the names shows every platform
         report: Report,
     ) -> OpenRelease:
-        """Search the folder for the provider and pick the unpacked packages of one version."""
         examine = partial(examine_folder, reading=self._reading, source=self.ref, provider_type=address.type)
         return await self._folder.open(address, version, examine=examine, report=report)

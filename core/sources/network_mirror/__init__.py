@@ -1,1 +1,1 @@
-"""Network mirrors: two JSON documents and the archives that they point at."""
+"""The provider network mirror source."""

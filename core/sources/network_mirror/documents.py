@@ -1,4 +1,4 @@
-"""Gets the two documents of a network mirror, and says what each failure means for the clients and for an audit."""
+"""Fetch a network mirror's version index and archive lists."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from lockwarden.core.values.urls import host_of, redacted
 from lockwarden.core.values.versions import Version
 
 MAX_DOCUMENT: Final = 8 * 1024 * 1024
-"""Bytes of one document. An index of a thousand versions has some twenty thousand."""
+"""An index of 1,000 versions takes about 20 kB."""
 
 _FORBIDDEN: Final = 403
 _JSON: Final = "application/json"
@@ -41,14 +41,14 @@ _HINT: Final = "look whether the URL is that of a network mirror; a proxy or a l
 
 
 class ArchiveList(Struct, frozen=True, kw_only=True):
-    """The list of one version's archives, and the document that it is."""
+    """The archives of one version, with the response that listed them."""
 
     document: HttpDocument
     archives: tuple[MirrorArchive, ...]
 
 
 class MirrorDocuments:
-    """The documents below one mirror's base URL. The token of the mirror's host goes with every request."""
+    """Fetches documents from one mirror, sending its host's token with every request."""
 
     def __init__(self, http: HttpClient, base_url: str, probes: Probes) -> None:
         self.host = host_of(httpx.URL(base_url))
@@ -60,10 +60,10 @@ class MirrorDocuments:
         self._is_mirror = False
 
     async def index(self, address: ProviderAddress) -> MirrorIndex:
-        """The versions of a provider; the mirror is asked once.
+        """Return a provider's versions, querying the mirror at most once.
 
-        Raises NotThereError when the mirror does not have the provider or could not serve it, NoAnswerError when it was
-        not answered, BadAnswerError for an answer that cannot be used.
+        Raises NotThereError if the mirror does not or cannot serve the provider, NoAnswerError if the request fails,
+        and BadAnswerError for an invalid response.
         """
         if ":" in address.hostname.ascii:
             raise NotThereError(
@@ -95,9 +95,9 @@ class MirrorDocuments:
     async def _ask_for_index(self, address: ProviderAddress) -> MirrorIndex:
         document = await self._get(address, "index.json", Stage.INDEX)
         if document.status == 404:
-            page = "; it answered with a web page (HTML)" if looks_like_html(document.body) else ""
+            html_note = "; it answered with a web page (HTML)" if looks_like_html(document.body) else ""
             raise NotThereError(
-                f"{self.host} does not have the provider {address}{page}",
+                f"{self.host} does not have the provider {address}{html_note}",
                 stage=Stage.INDEX,
                 code=ProblemCode.PROVIDER_UNKNOWN,
             )
@@ -107,7 +107,7 @@ class MirrorDocuments:
             raise _unusable(document, Stage.INDEX, error) from error
 
     async def archives(self, address: ProviderAddress, version: Version) -> ArchiveList:
-        """The archives of a version. Raises NoAnswerError and BadAnswerError as `index` does."""
+        """Return a version's archives. Raises NoAnswerError or BadAnswerError."""
         document = await self._get(address, f"{version}.json", Stage.ARCHIVES)
         if document.status == 404:
             raise BadAnswerError(
@@ -136,21 +136,26 @@ class MirrorDocuments:
         )
 
     def _body(self, document: HttpDocument, stage: Stage) -> bytes:
-        """The body of an answer that the clients would read. Raises what the status or the content type means."""
+        """Return the body, or raise if Terraform would reject the status or content type."""
         if document.status in {401, 403}:
             raise self._no_access(document, stage)
         url = redacted(document.url)
         if document.status != 200:
-            said = f"{document.status} {phrase(document.status)}".rstrip() + quoted(document.said)
-            error = NoAnswerError(f"{url} answered {said}", stage=stage, code=ProblemCode.HTTP_STATUS, hint=_HINT)
+            status = f"{document.status} {phrase(document.status)}".rstrip() + quoted(document.said)
+            error = NoAnswerError(f"{url} answered {status}", stage=stage, code=ProblemCode.HTTP_STATUS, hint=_HINT)
             raise error.with_response(status=document.status)
         if document.media_type == _JSON:
             return document.body
         if document.media_type == "text/html" or looks_like_html(document.body):
             raise BadAnswerError(f"{url} {_PAGE}", stage=stage, code=ProblemCode.HTML, hint=_HINT)
-        given = f"the content type “{document.content_type[:100]}”" if document.content_type else "no content type"
+        actual_type = (
+            f"the content type “{document.content_type[:100]}”" if document.content_type else "no content type"
+        )
         raise BadAnswerError(
-            f"{url} answered with {given} instead of {_JSON}", stage=stage, code=ProblemCode.CONTENT_TYPE, hint=_HINT
+            f"{url} answered with {actual_type} instead of {_JSON}",
+            stage=stage,
+            code=ProblemCode.CONTENT_TYPE,
+            hint=_HINT,
         )
 
     def _no_access(self, document: HttpDocument, stage: Stage) -> SourceError:
@@ -170,13 +175,13 @@ class MirrorDocuments:
         )
 
     def _not_a_mirror(self, error: NotThereError | BadAnswerError, trace: RegistryTrace) -> SourceError:
-        """The same error with what a provider registry in the mirror's place means for whoever named it."""
+        """Extend an error to explain that the mirror URL appears to be a provider registry."""
         if trace.certain:
-            said = "this URL speaks the registry protocol: it is an origin registry, or a pull-through of one"
+            explanation = "this URL speaks the registry protocol: it is an origin registry, or a pull-through of one"
         else:
-            said = f"the host offers a provider registry at {trace.url}, which the URL may be part of"
+            explanation = f"the host offers a provider registry at {trace.url}, which the URL may be part of"
         return type(error)(
-            f"{error.message}; {said}",
+            f"{error.message}; {explanation}",
             stage=error.stage,
             code=ProblemCode.REGISTRY_INSTEAD_OF_MIRROR if isinstance(error, NotThereError) else error.code,
             hint=f"ask it as a registry: give the source direct for addresses of {self.host}; for those of another "

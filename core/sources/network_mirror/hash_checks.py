@@ -1,7 +1,7 @@
-"""What a network mirror's listed hashes are worth, held against the package that it really gives out.
+"""Compare the hashes that a network mirror lists with the package that it serves.
 
-Two views of one list. The client's: any one match is enough, and a hash without a scheme is an error. Ours: each listed
-hash is judged on its own, so that one right hash does not carry a wrong one along.
+Terraform accepts a package if any listed hash matches, and rejects a hash without a scheme. Lockwarden also checks each
+hash separately, so that a correct hash cannot hide a wrong one.
 """
 
 from __future__ import annotations
@@ -22,60 +22,59 @@ _NAMED: Final = 5
 
 
 class GivenOut(Struct, frozen=True, kw_only=True):
-    """The hashes of the bytes that the mirror gave out for one platform."""
+    """The hashes computed from a mirror's package for one platform."""
 
     zh: Hash
     h1_archive: Hash | None
-    """None when the bytes are no archive whose content can be hashed."""
+    """None if the archive's content cannot be hashed."""
     h1_directory: Hash | None
     unhashable: str = ""
-    """Why there is no `h1`, as the end of a sentence."""
+    """Why there is no `h1`."""
 
     @property
     def matching(self) -> frozenset[Hash]:
-        """What a listed hash has to be to match; the clients compare an `h1` with the archive's only."""
+        """The hashes that count as a match. Terraform compares an `h1` only with the archive's."""
         return frozenset({self.zh} if self.h1_archive is None else {self.zh, self.h1_archive})
 
 
 class Promise(Struct, frozen=True, kw_only=True):
-    """The hashes that a client holds a mirror's package against, and what of the list it stumbles over."""
+    """The listed hashes that Terraform checks a package against, and any malformed entries."""
 
     hashes: tuple[Hash, ...]
     malformed: tuple[str, ...]
 
     @classmethod
     def of(cls, target: MirrorArchive, archives: Iterable[MirrorArchive], *, trust_all: bool) -> Promise:
-        """Those listed for the target platform, or, at a mirror that is trusted, for all platforms together."""
-        asked = tuple(archives) if trust_all else (target,)
+        """Collect the target platform's hashes, or those of all platforms for a trusted mirror."""
+        selected = tuple(archives) if trust_all else (target,)
         return cls(
-            hashes=tuple(dict.fromkeys(hash_ for archive in asked for hash_ in archive.hashes)),
-            malformed=tuple(text for archive in asked for text in archive.malformed),
+            hashes=tuple(dict.fromkeys(hash_ for archive in selected for hash_ in archive.hashes)),
+            malformed=tuple(text for archive in selected for text in archive.malformed),
         )
 
     def kept(self, given: GivenOut) -> frozenset[Hash]:
-        """The promised hashes that the package has."""
         return given.matching.intersection(self.hashes)
 
     def refusal(self, given: GivenOut) -> str:
-        """Why a client's own check of the package fails; empty when it passes, or when nothing was promised."""
+        """Return why Terraform would reject the package. Empty if it passes or no hashes are listed."""
         if self.malformed:
             return f"the mirror lists “{_short(self.malformed[0])}”, which is not a hash"
         if not self.hashes:
             return ""
-        known = [hash_ for hash_ in self.hashes if hash_.scheme in PREFERRED_SCHEMES]
-        if not known:
+        supported = [hash_ for hash_ in self.hashes if hash_.scheme in PREFERRED_SCHEMES]
+        if not supported:
             return "the client supports none of the checksum formats that the mirror gives"
-        if given.h1_archive is None and any(hash_.scheme == H1 for hash_ in known):
+        if given.h1_archive is None and any(hash_.scheme == H1 for hash_ in supported):
             return f"the package cannot be held against the listed h1: {given.unhashable}"
         if self.kept(given):
             return ""
-        if len(known) == 1:
-            return f"the package does not match the listed hash {known[0]}"
+        if len(supported) == 1:
+            return f"the package does not match the listed hash {supported[0]}"
         return "the package matches none of the listed hashes"
 
 
 def wrong_for(hash_: Hash, given: GivenOut) -> str:
-    """Why a listed hash is known not to be one of the package; empty while it matches or cannot be judged."""
+    """Return why a listed hash is wrong. Empty if it matches or cannot be checked."""
     if hash_ in given.matching or hash_ == given.h1_directory:
         return ""
     if hash_.flaw:
@@ -86,47 +85,47 @@ def wrong_for(hash_: Hash, given: GivenOut) -> str:
 
 
 def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Problem]:
-    """What is wrong with the lists as such, before any package was looked at; each kind once."""
+    """Yield the problems that need no download, at most one of each kind."""
     malformed = [(archive, text) for archive in archives for text in archive.malformed[:1]]
     if malformed:
-        told = _some([f"“{_short(text)}” for {_short(archive.key)}" for archive, text in malformed])
+        examples = _some([f"“{_short(text)}” for {_short(archive.key)}" for archive, text in malformed])
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MALFORMED,
             severity=Severity.ERROR,
-            message=f"{source} lists hashes without a scheme, which are none: {told}",
+            message=f"{source} lists hashes without a scheme, which are none: {examples}",
             hint="the clients refuse these packages; whoever runs the mirror has to write h1:… or zh:…",
             source=source,
         )
-    nowhere = [f"“{_short(archive.key)}”" for archive in archives if archive.platform is None]
-    if nowhere:
+    invalid_platforms = [f"“{_short(archive.key)}”" for archive in archives if archive.platform is None]
+    if invalid_platforms:
         yield Problem(
             code=ProblemCode.MIRROR_PLATFORM_MALFORMED,
             severity=Severity.NOTE,
-            message=f"{source} lists archives for names that are no platforms: {_some(nowhere)}",
+            message=f"{source} lists archives for names that are no platforms: {_some(invalid_platforms)}",
             hint="no client ever asks for them",
             source=source,
         )
-    unknown = [
+    unsupported = [
         _short(archive.key)
         for archive in archives
         if archive.hashes and not any(hash_.scheme in PREFERRED_SCHEMES for hash_ in archive.hashes)
     ]
-    if unknown:
+    if unsupported:
         yield Problem(
             code=ProblemCode.MIRROR_HASHES_UNSUPPORTED,
             severity=Severity.WARNING,
-            message=f"{source} lists only hashes that no client can check for the packages of {_some(unknown)}",
+            message=f"{source} lists only hashes that no client can check for the packages of {_some(unsupported)}",
             hint="the clients refuse these packages; whoever runs the mirror has to write h1:… or zh:…",
             source=source,
         )
-    bare = [
+    without_hashes = [
         _short(archive.key) for archive in archives if archive.platform and not archive.hashes and not archive.malformed
     ]
-    if bare:
+    if without_hashes:
         yield Problem(
             code=ProblemCode.MIRROR_OFFERS_NO_HASH,
             severity=Severity.WARNING,
-            message=f"{source} offers no hash for the packages of {_some(bare)}",
+            message=f"{source} offers no hash for the packages of {_some(without_hashes)}",
             hint="the clients install whatever it gives out, unauthenticated; compare with the origin registry",
             source=source,
         )
@@ -138,32 +137,32 @@ def _some(texts: Sequence[str]) -> str:
 
 
 def match_problems(archive: MirrorArchive, given: GivenOut, source: str) -> Iterator[Problem]:
-    """Every hash listed for this package that the package does not have, or that could not be compared."""
-    told = [problem for hash_ in archive.hashes if (problem := _match_problem(hash_, archive, given, source))]
-    yield from told[:_SHOWN]
-    if len(told) > _SHOWN:
+    """Report each listed hash that does not match the package or could not be compared."""
+    problems = [problem for hash_ in archive.hashes if (problem := _match_problem(hash_, archive, given, source))]
+    yield from problems[:_SHOWN]
+    if len(problems) > _SHOWN:
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MISMATCH,
             severity=Severity.ERROR,
-            message=f"{len(told) - _SHOWN} more hashes that {source} lists for {_short(archive.key)} do not match",
+            message=f"{len(problems) - _SHOWN} more hashes that {source} lists for {_short(archive.key)} do not match",
             source=source,
         )
 
 
 def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source: str) -> Problem | None:
-    said = f"{source} lists {_short(hash_.text)} for {_short(archive.key)}"
+    listing = f"{source} lists {_short(hash_.text)} for {_short(archive.key)}"
     if hash_.scheme not in PREFERRED_SCHEMES:
         return Problem(
             code=ProblemCode.MIRROR_HASH_SCHEME,
             severity=Severity.NOTE,
-            message=f"{said}: {hash_.flaw}",
+            message=f"{listing}: {hash_.flaw}",
             source=source,
         )
-    if wrong := wrong_for(hash_, given):
+    if reason := wrong_for(hash_, given):
         return Problem(
             code=ProblemCode.MIRROR_HASH_MISMATCH,
             severity=Severity.ERROR,
-            message=f"{said}, which does not match what it gives out: {wrong}",
+            message=f"{listing}, which does not match what it gives out: {reason}",
             hint="do not approve this hash; ask who runs the mirror where it comes from",
             source=source,
         )
@@ -171,7 +170,7 @@ def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source:
         return Problem(
             code=ProblemCode.MIRROR_HASH_OF_FOLDER,
             severity=Severity.WARNING,
-            message=f"{said}: the h1 of the unpacked folder, while the clients compare the archive's",
+            message=f"{listing}: the h1 of the unpacked folder, while the clients compare the archive's",
             hint="whoever runs the mirror should list the h1 of the archive",
             source=source,
         )
@@ -179,15 +178,15 @@ def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source:
         return Problem(
             code=ProblemCode.MIRROR_HASH_UNCHECKED,
             severity=Severity.WARNING,
-            message=f"{said}, which could not be compared: {given.unhashable}",
+            message=f"{listing}, which could not be compared: {given.unhashable}",
             source=source,
         )
     return None
 
 
 def wrongly_listed(archive: MirrorArchive, given: GivenOut) -> dict[Hash, str]:
-    """The hashes listed for a package that it is known not to have, each with the reason."""
-    return {hash_: wrong for hash_ in archive.hashes if (wrong := wrong_for(hash_, given))}
+    """Map each listed hash that is known to be wrong to the reason."""
+    return {hash_: reason for hash_ in archive.hashes if (reason := wrong_for(hash_, given))}
 
 
 def _short(text: str) -> str:

@@ -1,7 +1,7 @@
-"""One provider version at a network mirror: what it lists for each platform, and what it really gives out.
+"""Check one provider version on a network mirror.
 
-What a mirror lists is a bare claim. It becomes *reported by trusted mirror* only at a mirror that is trusted, once one
-listed hash matched a package that was downloaded. A hash that is known to be wrong never becomes that.
+A listed hash is only a claim. It becomes "reported by trusted mirror" if the mirror is trusted and at least one listed
+hash matches a downloaded package. This never applies to a hash that is known to be wrong.
 """
 
 from __future__ import annotations
@@ -37,15 +37,15 @@ from lockwarden.core.values.versions import Version
 
 
 class Fetched(Struct, frozen=True, kw_only=True):
-    """A package that was downloaded, and where it came from."""
+    """A downloaded package and its URL."""
 
     location: str
-    """URL without query and user information."""
+    """The URL without its query and userinfo."""
     stored: KnownPackage
 
 
 class _Checked(Struct, frozen=True, kw_only=True):
-    """What is known of one platform's package."""
+    """The result of checking one package."""
 
     package: PackageFacts
     given: GivenOut | None = None
@@ -55,7 +55,7 @@ class _Checked(Struct, frozen=True, kw_only=True):
 
 @dataclass(kw_only=True)
 class MirrorRelease:
-    """The archives of one version at a mirror, downloaded one by one."""
+    """A provider version on a mirror, downloaded on demand."""
 
     source: SourceRef
     address: ProviderAddress
@@ -64,20 +64,19 @@ class MirrorRelease:
     """The list of archives."""
     archives: Sequence[MirrorArchive]
     trust_all: bool
-    """The client takes a match with any platform's hash, and then the word of the mirror for all of them."""
+    """Whether OpenTofu accepts a match with any platform's hash and then trusts all listed hashes."""
     fetch: Callable[[MirrorArchive, Callable[[int], None]], Awaitable[Fetched]]
-    """Downloads one archive and tells how many bytes there are so far; raises SourceError."""
+    """Downloads an archive, reporting the running byte count. Raises SourceError."""
     report: Report
     problems: tuple[Problem, ...] = ()
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """The platforms that the mirror lists archives for."""
         return frozenset(self._targets)
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        """What the mirror lists for each platform."""
+        """The hashes that the mirror lists for each platform."""
         return {platform: frozenset(archive.hashes) for platform, archive in self._targets.items()}
 
     @cached_property
@@ -93,7 +92,7 @@ class MirrorRelease:
         return CheckedPackages(self._reports, self._look_at)
 
     async def check(self, platform: Platform) -> None:
-        """Download and judge the package of one platform, once."""
+        """Download and evaluate a platform's package at most once."""
         await self._packages.check(platform)
 
     async def _look_at(self, platform: Platform) -> _Checked:
@@ -110,7 +109,7 @@ class MirrorRelease:
         return self._judge(archive, platform, fetched)
 
     def _failed(self, platform: Platform, error: SourceError) -> _Checked:
-        # Even a 404 is no answer: the mirror lists the package, so it is not known to be absent from the release.
+        # The mirror lists the package, so even a 404 does not prove that the release lacks it.
         problem = Problem(
             code=error.code or ProblemCode.PACKAGE_FAILED,
             cause=Cause.from_error(error, source=self.source.id, subject=f"{self.address} {self.version} {platform}"),
@@ -119,27 +118,27 @@ class MirrorRelease:
             hint=error.hint,
             source=self.source.id,
         )
-        facts = PackageFacts(
+        package = PackageFacts(
             platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, hint=error.hint, cause=problem.cause
         )
-        return _Checked(package=facts, problems=(problem,))
+        return _Checked(package=package, problems=(problem,))
 
     def _judge(self, archive: MirrorArchive, platform: Platform, fetched: Fetched) -> _Checked:
         stored, source, location = fetched.stored, self.source.id, fetched.location
-        given = _given_out(stored)
-        promise = Promise.of(archive, self.archives, trust_all=self.trust_all)
-        refused = promise.refusal(given)
-        facts = PackageFacts(
+        served = _given_out(stored)
+        expected = Promise.of(archive, self.archives, trust_all=self.trust_all)
+        rejection = expected.refusal(served)
+        package = PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
             location=location,
             size=stored.size,
             zh=stored.zh,
-            h1_archive=given.h1_archive,
-            h1_directory=given.h1_directory,
-            promised=promise.kept(given),
-            client_refusal=refused or stored_refusal(stored, self.address.type),
-            detail=given.unhashable,
+            h1_archive=served.h1_archive,
+            h1_directory=served.h1_directory,
+            promised=expected.kept(served),
+            client_refusal=rejection or stored_refusal(stored, self.address.type),
+            detail=served.unhashable,
         )
         computed = archive_observations(
             stored.zh,
@@ -148,43 +147,50 @@ class MirrorRelease:
             platform=platform,
             location=location,
             computed_on=stored.computed_on,
-            refused=refused,
+            refused=rejection,
         )
-        content = stored_problems(stored, self.address.type, platform=platform, source=source)
+        content_problems = stored_problems(stored, self.address.type, platform=platform, source=source)
         return _Checked(
-            package=facts,
-            given=given,
+            package=package,
+            given=served,
             observations=tuple(computed),
-            problems=(*match_problems(archive, given, source), *content),
+            problems=(*match_problems(archive, served, source), *content_problems),
         )
 
     def source_answer(self) -> SourceAnswer:
-        """What is known so far, packages in the order of their platforms."""
-        known = self._packages.in_order
-        listed = list_problems(self.archives, self.source.id)
+        """Return the results so far, sorted by platform."""
+        results = self._packages.in_order
+        listing_problems = list_problems(self.archives, self.source.id)
         return SourceAnswer(
             source=self.source,
             outcome=Outcome.ANSWERED,
-            observations=(*self._listed(), *(observation for checked in known for observation in checked.observations)),
-            packages=tuple(checked.package for checked in known),
+            observations=(
+                *self._listed(),
+                *(observation for checked in results for observation in checked.observations),
+            ),
+            packages=tuple(checked.package for checked in results),
             platforms=self.platforms,
-            problems=(*self.problems, *listed, *(problem for checked in known for problem in checked.problems)),
+            problems=(
+                *self.problems,
+                *listing_problems,
+                *(problem for checked in results for problem in checked.problems),
+            ),
         )
 
     def _listed(self) -> Iterator[tuple[Hash, Observation]]:
         trusted = self._trust_earned
         for archive in self.archives:
-            wrong = self._wrong(archive)
+            mismatches = self._wrong(archive)
             for hash_ in archive.hashes:
-                believed = trusted and hash_.scheme in PREFERRED_SCHEMES
-                kind = ReportedByTrustedMirror if believed else ListedByMirror
+                is_trusted = trusted and hash_.scheme in PREFERRED_SCHEMES
+                observation_type = ReportedByTrustedMirror if is_trusted else ListedByMirror
                 yield (
                     hash_,
-                    kind(
+                    observation_type(
                         source=self.source.id,
                         document=self.document,
                         platform=archive.platform,
-                        refused=wrong.get(hash_, ""),
+                        refused=mismatches.get(hash_, ""),
                     ),
                 )
 

@@ -1,7 +1,4 @@
-"""A network mirror: two JSON documents a provider version, and the archives that they point at.
-
-Protocol: OpenTofu, "Provider Network Mirror Protocol". A mirror signs nothing, and what it lists are its own claims.
-"""
+"""A source for the Provider Network Mirror Protocol. The hashes that a mirror lists are unsigned claims."""
 
 from __future__ import annotations
 
@@ -48,9 +45,9 @@ class NetworkMirrorSource:
         trusted: bool = False,
         probes: Probes | None = None,
     ) -> None:
-        """Without an `id` the mirror is called by its host. `trusted` is OpenTofu's `trust_all_hashes`.
+        """`id` defaults to the mirror's host. `trusted` is OpenTofu's `trust_all_hashes`.
 
-        The sources of one audit share `probes`, so that no host is probed twice.
+        Share `probes` between sources so that each host is probed only once.
         """
         self._documents = MirrorDocuments(http, base_url, probes or Probes(http))
         location = redacted(base_url)
@@ -75,7 +72,7 @@ class NetworkMirrorSource:
             problems = self._index_problems(index, address)
             if version not in index.versions:
                 raise NotThereError(f"{self.ref.id} does not have version {version} of {address}", stage=Stage.INDEX)
-            listed = await self._documents.archives(address, version)
+            listing = await self._documents.archives(address, version)
         except SourceError as error:
             unlisted = await self._unlisted(error, address, version)
             return AbsentRelease.of_error(
@@ -86,13 +83,13 @@ class NetworkMirrorSource:
                 address=address,
                 version=version,
             )
-        document = listed.document
+        document = listing.document
         return MirrorRelease(
             source=self.ref,
             address=address,
             version=version,
             document=Document(name=f"{version}.json", url=redacted(document.url), sha256=document.sha256),
-            archives=listed.archives,
+            archives=listing.archives,
             trust_all=self._trust_all,
             fetch=partial(self._fetch, document.url),
             report=report,
@@ -100,7 +97,7 @@ class NetworkMirrorSource:
         )
 
     async def _unlisted(self, error: SourceError, address: ProviderAddress, version: Version) -> Unlisted | None:
-        """What the mirror has of a version that its index does not name; None where that decides nothing."""
+        """Check whether the mirror serves a version that its index omits. Return None if inconclusive."""
         if (
             not isinstance(error, NotThereError)
             or error.code == ProblemCode.REGISTRY_INSTEAD_OF_MIRROR
@@ -108,14 +105,14 @@ class NetworkMirrorSource:
         ):
             return None
         try:
-            listed = await self._documents.archives(address, version)
+            listing = await self._documents.archives(address, version)
         except SourceError as failure:
             if failure.code in OWN_REFUSALS:
                 return None
-            gone = failure.code == ProblemCode.MIRROR_CONTRADICTS_ITSELF
-            return Unlisted(failure=f"it has no list of archives for {version}" if gone else failure.message)
+            is_missing = failure.code == ProblemCode.MIRROR_CONTRADICTS_ITSELF
+            return Unlisted(failure=f"it has no list of archives for {version}" if is_missing else failure.message)
         return Unlisted(
-            platforms=frozenset(archive.platform for archive in listed.archives if archive.platform is not None)
+            platforms=frozenset(archive.platform for archive in listing.archives if archive.platform is not None)
         )
 
     async def _fetch(self, document: str, archive: MirrorArchive, on_bytes: Callable[[int], None]) -> Fetched:
@@ -125,7 +122,7 @@ class NetworkMirrorSource:
         return Fetched(location=evidence.location, stored=evidence.package)
 
     def _misdirection(self, error: SourceError) -> tuple[Problem, ...]:
-        """That a registry seems to stand here, which "not there" alone would hide."""
+        """Warn if the URL appears to be a registry, which a "not found" result alone would hide."""
         if error.code != ProblemCode.REGISTRY_INSTEAD_OF_MIRROR:
             return ()
         return (

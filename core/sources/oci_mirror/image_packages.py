@@ -1,8 +1,7 @@
-"""Packages shaped like container images, as the first proposal for OCI registries had them.
+"""Providers packaged as container images, as in OpenTofu's first OCI proposal.
 
-The layers of an image are tar archives that make a folder one after the other, and that folder is the package. There
-is no zip, so there is no `zh`; the `h1` of the folder is computed without unpacking anything. No released client
-installs such a package.
+The tar layers form a directory whose `h1` is computed without unpacking. There is no zip archive and so no `zh`. No
+released version of Terraform or OpenTofu installs this format.
 """
 
 from __future__ import annotations
@@ -52,11 +51,10 @@ _NOT_INSTALLED: Final = (
 _HINT: Final = "ask who made this image"
 _UNKNOWN: Final = "unknown"
 _CHANGED_ON_THE_WAY: Final = frozenset({ProblemCode.DIGEST_MISMATCH, ProblemCode.IMAGE_DIGEST_MISMATCH})
-"""The system that build tools name for the documents that they add beside the images of an index."""
 
 
 class LabelledImage(Struct, frozen=True, kw_only=True):
-    """An image whose configuration says that it holds a provider."""
+    """An image that is labelled as a provider."""
 
     manifest: Manifest
     image: ImageDocument
@@ -65,19 +63,19 @@ class LabelledImage(Struct, frozen=True, kw_only=True):
 
 @dataclass(kw_only=True)
 class ImageReader:
-    """Reads the documents of images in one repository."""
+    """Reads image manifests and configs from one repository."""
 
     manifests: Manifests
     blobs: Blobs
     tagged: str
-    """Media type of what the tag leads to: an image, or an index of images."""
+    """Whether the tag points to an image or an index."""
 
     async def read(self, descriptor: Descriptor) -> LabelledImage:
-        """An image and its configuration. Raises BadAnswerError, also when it is no labelled provider."""
+        """Fetch an image and its config. Raises BadAnswerError if it is invalid or not labelled as a provider."""
         return await self.labelled(await self.manifests.get(descriptor, stage=Stage.METADATA))
 
     async def labelled(self, manifest: Manifest) -> LabelledImage:
-        """The image that a manifest is. Raises as `read` does."""
+        """Like `read`, for a manifest that has already been fetched."""
         image = _read_image(manifest)
         if image.artifact_type or image.config is None or image.config.media_type not in CONFIGS:
             raise self._no_container_image(image)
@@ -88,8 +86,8 @@ class ImageReader:
         label = config.label(PACKAGE_LABEL)
         if label is None:
             raise unlabelled(self.tagged)
-        if (wrong := wrong_label(label)) is not None:
-            raise wrong
+        if (label_error := wrong_label(label)) is not None:
+            raise label_error
         return LabelledImage(manifest=manifest, image=image, config=config)
 
     def _no_container_image(self, image: ImageDocument) -> BadAnswerError:
@@ -101,24 +99,24 @@ class ImageReader:
 
 
 def images_of(index: IndexDocument) -> Mapping[Platform, tuple[Descriptor, ...]]:
-    """The images that an index names, by platform."""
-    found: dict[Platform, tuple[Descriptor, ...]] = {}
+    """Group an index's images, skipping the `unknown` platform that build tools use for attestations."""
+    images: dict[Platform, tuple[Descriptor, ...]] = {}
     for entry in index.manifests:
         platform = None if entry.platform is None else entry.platform.platform
         if platform is not None and platform.os != _UNKNOWN and entry.media_type in IMAGES:
-            found[platform] = (*found.get(platform, ()), entry)
-    return found
+            images[platform] = (*images.get(platform, ()), entry)
+    return images
 
 
 def likeliest(images: Mapping[Platform, tuple[Descriptor, ...]], first: Iterable[Platform]) -> Descriptor | None:
-    """The image to judge an index by: that of the first platform that is asked for, else of the most popular."""
+    """Select the image of the first preferred platform, falling back to the most popular one."""
     ordered = [*(platform for platform in first if platform in images), *sorted(images, key=by_popularity)]
     return images[ordered[0]][0] if ordered else None
 
 
 @dataclass(kw_only=True)
 class ImagePackages:
-    """The packages that are images, one for each platform."""
+    """A release packaged as one image per platform."""
 
     source: SourceRef
     provider_type: str
@@ -127,16 +125,14 @@ class ImagePackages:
     reader: ImageReader
     blobs: Blobs
     known: dict[Descriptor, LabelledImage] = field(default_factory=dict)
-    """Images that were read already."""
 
     @property
     def platforms(self) -> frozenset[Platform]:
-        """The platforms that there are images for."""
         return frozenset(self.images)
 
     @property
     def read(self) -> Mapping[Platform, ExaminedManifest]:
-        """What the documents say that were read; there is no hash in them that could be one of the package."""
+        """Results for the manifests read so far. They contain no package hashes."""
         return {
             platform: _described(platform, self.known[entries[0]])
             for platform, entries in self.images.items()
@@ -145,67 +141,67 @@ class ImagePackages:
 
     @property
     def signed_packages(self) -> Iterable[tuple[Platform, Hash]]:
-        """None: no digest of an image's layers is the hash of a package."""
+        """Always empty, because a layer digest is not a package hash."""
         return ()
 
     async def examine(self, platform: Platform, progress: BytesProgress) -> ExaminedManifest:
-        """Download the layers of a platform's image and hash the folder that they make."""
+        """Download a platform's layers and hash the resulting file tree."""
         entries = self.images[platform]
-        if refusal := ambiguity(platform, entries):
+        if rejection := ambiguity(platform, entries):
             return self._failed(
-                ExaminedManifest(package=PackageFacts(platform=platform, outcome=Outcome.ANSWERED)), refusal
+                ExaminedManifest(package=PackageFacts(platform=platform, outcome=Outcome.ANSWERED)), rejection
             )
-        known = ExaminedManifest(package=PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER))
+        result = ExaminedManifest(package=PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER))
         try:
             labelled = self.known.get(entries[0]) or await self.reader.read(entries[0])
             self.known[entries[0]] = labelled
-            known = _described(platform, labelled)
+            result = _described(platform, labelled)
             self._check_platform(labelled, platform)
             layers = await self._layers(labelled, progress)
         except SourceError as error:
             cause = Cause.from_error(error, source=self.source.id, subject=entries[0].digest)
             package = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, cause=cause)
-            return self._failed(replace(known, package=package), error.message, error.code, error.hint)
+            return self._failed(replace(result, package=package), error.message, error.code, error.hint)
         try:
-            facts = await _inspected(layers)
+            tree = await _inspected(layers)
         except ArchiveError as error:
-            refused = replace(known, package=PackageFacts(platform=platform, outcome=Outcome.ANSWERED))
-            return self._failed(refused, error.message, image_code(error.code), error.hint)
-        return self._judged(known, labelled, facts, platform)
+            rejected = replace(result, package=PackageFacts(platform=platform, outcome=Outcome.ANSWERED))
+            return self._failed(rejected, error.message, image_code(error.code), error.hint)
+        return self._judged(result, labelled, tree, platform)
 
     def _check_platform(self, labelled: LabelledImage, platform: Platform) -> None:
         if labelled.config.platform == platform:
             return
-        named = labelled.config.platform or "no platform"
+        declared = labelled.config.platform or "no platform"
         raise BadAnswerError(
-            f"the image for {platform} says of itself that it is for {named}",
+            f"the image for {platform} says of itself that it is for {declared}",
             stage=Stage.METADATA,
             code=ProblemCode.WRONG_PLATFORM,
             hint="it was put under the wrong platform; ask who pushed it",
         )
 
     async def _layers(self, labelled: LabelledImage, progress: BytesProgress) -> list[Layer]:
-        written, diff_ids = labelled.image.layers, labelled.config.diff_ids
-        if len(written) > MAX_LAYERS:
-            raise _unusable(f"the image has {len(written)} layers; the limit is {MAX_LAYERS}")
-        if len(written) != len(diff_ids):
-            raise _unusable(f"the image has {len(written)} layers, but its configuration names {len(diff_ids)}")
-        total = sum(layer.size for layer in written)
+        descriptors, diff_ids = labelled.image.layers, labelled.config.diff_ids
+        if len(descriptors) > MAX_LAYERS:
+            raise _unusable(f"the image has {len(descriptors)} layers; the limit is {MAX_LAYERS}")
+        if len(descriptors) != len(diff_ids):
+            raise _unusable(f"the image has {len(descriptors)} layers, but its configuration names {len(diff_ids)}")
+        total = sum(layer.size for layer in descriptors)
         layers: list[Layer] = []
-        done = 0
-        for descriptor, diff_id in zip(written, diff_ids, strict=True):
-            layers.append(await self._layer(descriptor, diff_id, progress, done, total))
-            done += descriptor.size
+        downloaded = 0
+        for descriptor, diff_id in zip(descriptors, diff_ids, strict=True):
+            layers.append(await self._layer(descriptor, diff_id, progress, downloaded, total))
+            downloaded += descriptor.size
         return layers
 
     async def _layer(self, written: Descriptor, diff_id: str, progress: BytesProgress, done: int, total: int) -> Layer:
         if written.media_type not in TAR_LAYERS | GZIP_LAYERS:
             raise _unusable(f"a layer has the media type “{written.media_type[:200]}”, which cannot be read")
         try:
-            digest, plain = Digest.parse(written.digest), Digest.parse(diff_id)
+            digest, content_digest = Digest.parse(written.digest), Digest.parse(diff_id)
         except ValueError as error:
             raise _unusable(f"a layer is named by something that cannot be used: {error}") from error
-        blob = await self.blobs.fetch(written, on_bytes=lambda got: progress(done + got, total))
+        blob = await self.blobs.fetch(written, on_bytes=lambda received: progress(done + received, total))
         if digest.zh not in {None, blob.stored.zh}:
             raise BadAnswerError(
                 f"a layer does not have the digest {digest} by which it is named",
@@ -213,13 +209,15 @@ class ImagePackages:
                 code=ProblemCode.IMAGE_DIGEST_MISMATCH,
                 hint="do not use this registry before somebody has found out who changed its answer",
             )
-        return Layer(path=blob.stored.path, digest=digest, compressed=written.media_type in GZIP_LAYERS, diff_id=plain)
+        return Layer(
+            path=blob.stored.path, digest=digest, compressed=written.media_type in GZIP_LAYERS, diff_id=content_digest
+        )
 
     def _judged(
         self, known: ExaminedManifest, labelled: LabelledImage, facts: TreeFacts, platform: Platform
     ) -> ExaminedManifest:
         location = labelled.manifest.url
-        unusable = "" if has_executable(facts.executables, self.provider_type) else no_executable(self.provider_type)
+        detail = "" if has_executable(facts.executables, self.provider_type) else no_executable(self.provider_type)
         package = PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
@@ -227,7 +225,7 @@ class ImagePackages:
             basis=Basis.DIRECTORY,
             h1_directory=facts.h1,
             client_refusal=self._client_refusal(),
-            detail=unusable,
+            detail=detail,
         )
         computed = ComputedLocally(
             source=self.source.id, platform=platform, basis=Basis.DIRECTORY, location=location, package_zh=None
@@ -262,7 +260,7 @@ class ImagePackages:
 
 
 async def _inspected(layers: list[Layer]) -> TreeFacts:
-    """Hash the layers in a thread, which is told to stop when this task is cancelled."""
+    """Hash the layers in a thread that stops if this task is cancelled."""
     stop = threading.Event()
     try:
         return await asyncio.to_thread(inspect_layers, layers, stop=stop.is_set)

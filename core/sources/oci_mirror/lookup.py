@@ -1,7 +1,4 @@
-"""From a version's tag to the packages behind it: what the tag leads to, and what that is.
-
-Whatever is no provider gets an error that says what it is.
-"""
+"""Resolve a version's tag to its provider packages, or explain what the tag points to instead."""
 
 from __future__ import annotations
 
@@ -49,7 +46,7 @@ _SHOWN: Final = 5
 
 
 class Lookup:
-    """One provider version on its way from a tag to a release."""
+    """The lookup of one provider version in an OCI repository."""
 
     def __init__(
         self,
@@ -80,24 +77,24 @@ class Lookup:
         self._index: Manifest | None = None
 
     def check_listed(self, tags: TagList) -> None:
-        """Raises NotThereError when no tag stands for the version, BadAnswerError when its own tag is missing."""
-        written = tags.versions.get(self.version)
-        if written is None:
+        """Raise NotThereError if no tag matches the version, or BadAnswerError if its canonical tag is missing."""
+        version_tags = tags.versions.get(self.version)
+        if version_tags is None:
             raise NotThereError(
                 f"{self.access.repository} has no tag for version {self.version}{_instead(tags, self.version)}",
                 stage=Stage.VERSIONS,
             )
-        if self.tag not in written:
-            named = ", ".join(f"“{tag}”" for tag in written[:_SHOWN])
+        if self.tag not in version_tags:
+            tag_names = ", ".join(f"“{tag}”" for tag in version_tags[:_SHOWN])
             raise BadAnswerError(
                 f"resolving tag “{self.tag}”: not found in {self.access.repository}; the clients take the tag"
-                f" {named} for version {self.version}, and then ask for “{self.tag}”",
+                f" {tag_names} for version {self.version}, and then ask for “{self.tag}”",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
-                hint=f"give what has the tag {named} the tag “{self.tag}”, too",
+                hint=f"give what has the tag {tag_names} the tag “{self.tag}”, too",
             )
-        if len(written) > 1:
-            self._note_twins(written)
+        if len(version_tags) > 1:
+            self._note_twins(version_tags)
 
     def _note_twins(self, written: tuple[str, ...]) -> None:
         others = ", ".join(f"“{tag}”" for tag in written[:_SHOWN] if tag != self.tag)
@@ -113,7 +110,7 @@ class Lookup:
         )
 
     async def release(self) -> OpenRelease:
-        """Read what the tag leads to. Raises SourceError."""
+        """Read the tag's manifests and signatures. Raises SourceError."""
         resolved = await self._resolved()
         self.chain = replace(self.chain, index_digest=str(resolved.digest))
         index = await self._manifest(resolved) if resolved.media_type in {OCI_INDEX, DOCKER_LIST} else None
@@ -209,10 +206,10 @@ class Lookup:
         )
 
     async def _images(self, index: IndexDocument, media_type: str) -> ImagePackages:
-        """An index that is no provider's: perhaps the images that it names are labelled as one."""
-        targets = any(entry.artifact_type == PROVIDER_TARGET for entry in index.manifests)
-        if index.artifact_type or targets:
-            raise wrong_index(index.artifact_type, entries_are_targets=targets)
+        """Load an index without the provider artifact type, in case its images are labelled as providers."""
+        has_provider_targets = any(entry.artifact_type == PROVIDER_TARGET for entry in index.manifests)
+        if index.artifact_type or has_provider_targets:
+            raise wrong_index(index.artifact_type, entries_are_targets=has_provider_targets)
         images = images_of(index)
         first = likeliest(images, self.first)
         if first is None:
@@ -232,7 +229,7 @@ class Lookup:
         )
 
     async def _image(self, resolved: ResolvedTag) -> ImagePackages:
-        """An image that the tag leads to directly: perhaps it is labelled as a provider."""
+        """Load a directly tagged image, in case it is labelled as a provider."""
         manifest = await self._manifest(resolved)
         reader = ImageReader(manifests=self.manifests, blobs=self.blobs, tagged=resolved.media_type)
         labelled = await reader.labelled(manifest)
@@ -249,15 +246,15 @@ class Lookup:
         )
 
     def failed(self, error: SourceError) -> OpenRelease:
-        """The release of which only the failure is known, and how far the way to it was found."""
+        """Return a release that records the error and how far the lookup got."""
         chain = replace(self.chain, credentials=self.access.credentials)
         absent = AbsentRelease.of_error(
             self.source, error, tuple(self.problems), address=self.address, version=self.version
         )
-        answer = replace(absent.source_answer(), chains=(chain,))
+        result = replace(absent.source_answer(), chains=(chain,))
         if error.code == ProblemCode.OCI_WRONG_KIND:
-            answer = replace(answer, problems=(*self.problems, replace(self._wrong_kind(error), cause=answer.cause)))
-        return _FailedRelease(answer)
+            result = replace(result, problems=(*self.problems, replace(self._wrong_kind(error), cause=result.cause)))
+        return _FailedRelease(result)
 
     def _wrong_kind(self, error: SourceError) -> Problem:
         return Problem(
@@ -270,7 +267,7 @@ class Lookup:
 
 
 class _FailedRelease(AbsentRelease):
-    """A release that cannot be looked at, with what was learned on the way."""
+    """A failed lookup with its partial results."""
 
     def __init__(self, answer: SourceAnswer) -> None:
         super().__init__(answer.source, answer.outcome, answer.detail, answer.problems)
@@ -285,12 +282,12 @@ def _read_index(manifest: Manifest) -> IndexDocument:
 
 
 def _instead(tags: TagList, version: Version) -> str:
-    """What of the tags could have been meant for the version."""
+    """Return a message suffix about tags that may have been intended for this version."""
     prefixed = f"v{tag_of(version)}"
     if prefixed in tags.tags:
         return f"; there is a tag “{prefixed}”, but the clients pass over tags with a “v”"
     if tags.versions or not tags.tags:
         return "" if tags.tags else ", nor any other"
     more = f", and {len(tags.tags) - _SHOWN} more" if len(tags.tags) > _SHOWN else ""
-    named = ", ".join(f"“{tag[:80]}”" for tag in tags.tags[:_SHOWN])
-    return f"; none of its tags stands for a version: {named}{more}"
+    tag_names = ", ".join(f"“{tag[:80]}”" for tag in tags.tags[:_SHOWN])
+    return f"; none of its tags stands for a version: {tag_names}{more}"

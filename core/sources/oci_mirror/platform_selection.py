@@ -1,7 +1,4 @@
-"""What an index offers for which platform, and which layer of a platform's manifest is the package.
-
-The rules of selection are the client's (OpenTofu's `oci_mirror`). Pure: these read documents and ask nobody.
-"""
+"""Select a platform's manifest and package layer by the rules of OpenTofu's `oci_mirror`. Does no I/O."""
 
 from __future__ import annotations
 
@@ -22,64 +19,68 @@ _SHOWN: Final = 5
 
 
 class IndexOffers(Struct, frozen=True, kw_only=True):
-    """What an index offers."""
+    """The provider manifests in an index."""
 
     offers: Mapping[Platform, tuple[Descriptor, ...]]
-    """Platform → manifests. The client cannot choose among several."""
+    """OpenTofu rejects a platform that has several manifests."""
     typed: bool
-    """Whether any entry is typed as a provider's package, for whatever platform."""
     foreign: tuple[str, ...]
-    """Artifact types of the entries that the client passes over; empty texts for those without one."""
+    """Artifact types of the entries that OpenTofu skips, with an empty string for an untyped entry."""
     refusal: str
-    """Why the client refuses the index for every platform; empty when it does not."""
+    """Why OpenTofu rejects the whole index, if it does."""
 
 
 class LayerChoice(Struct, frozen=True, kw_only=True):
-    """What a platform's manifest offers."""
+    """The package layers in a platform's manifest."""
 
     packages: tuple[Descriptor, ...]
     """The layers that are archives."""
     zh: Hash | None
-    """What the one archive's digest claims; None unless there is exactly one and its digest is a SHA-256."""
+    """The claimed hash. None unless there is exactly one archive and it has a SHA-256 digest."""
     refusal: str
-    """Why the client refuses the manifest; empty when it does not."""
+    """Why OpenTofu rejects the manifest, if it does."""
 
 
 def offers_of(index: IndexDocument) -> IndexOffers:
-    """Read an index whose artifact type is a provider's."""
-    offers: dict[Platform, tuple[Descriptor, ...]] = {}
-    foreign: list[str] = []
-    refusal = ""
+    by_platform: dict[Platform, tuple[Descriptor, ...]] = {}
+    ignored_types: list[str] = []
+    rejection = ""
     if index.media_type != OCI_INDEX:
-        refusal = f"unexpected manifest media type “{index.media_type[:_LONGEST]}” written in the index"
-    typed = False
+        rejection = f"unexpected manifest media type “{index.media_type[:_LONGEST]}” written in the index"
+    has_provider_entries = False
     for entry in index.manifests:
         if entry.artifact_type != PROVIDER_TARGET:
-            foreign.append(entry.artifact_type)
+            ignored_types.append(entry.artifact_type)
             continue
         if entry.media_type != OCI_MANIFEST:
-            refusal = refusal or f"provider image manifest has unsupported media type “{entry.media_type[:_LONGEST]}”"
+            rejection = (
+                rejection or f"provider image manifest has unsupported media type “{entry.media_type[:_LONGEST]}”"
+            )
             continue
         if entry.platform is None:
-            refusal = refusal or "provider image manifest lacks the required platform constraints (“platform”)"
+            rejection = rejection or "provider image manifest lacks the required platform constraints (“platform”)"
             continue
-        typed = True
+        has_provider_entries = True
         if (platform := entry.platform.platform) is not None:
-            offers[platform] = (*offers.get(platform, ()), entry)
-    return IndexOffers(offers=MappingProxyType(offers), typed=typed, foreign=tuple(foreign), refusal=refusal)
+            by_platform[platform] = (*by_platform.get(platform, ()), entry)
+    return IndexOffers(
+        offers=MappingProxyType(by_platform),
+        typed=has_provider_entries,
+        foreign=tuple(ignored_types),
+        refusal=rejection,
+    )
 
 
 def ambiguity(platform: Platform, entries: tuple[Descriptor, ...]) -> str:
-    """Why the client cannot choose among an index's entries for a platform, or the empty string."""
+    """Return OpenTofu's error for a platform with several entries, or an empty string."""
     if len(entries) == 1:
         return ""
     variants = sorted({entry.platform.variant for entry in entries if entry.platform is not None} - {""})
-    told = f"; the client looks at no variant ({', '.join(variants)[:_LONGEST]})" if variants else ""
-    return f"ambiguous manifest has multiple descriptors for platform {platform}{told}"
+    variant_note = f"; the client looks at no variant ({', '.join(variants)[:_LONGEST]})" if variants else ""
+    return f"ambiguous manifest has multiple descriptors for platform {platform}{variant_note}"
 
 
 def layer_of(image: ImageDocument, platform: Platform) -> LayerChoice:
-    """Choose the package among the layers of a platform's manifest."""
     packages = tuple(layer for layer in image.layers if layer.media_type == ZIP_LAYER)
     zh = _zh_of(packages[0]) if len(packages) == 1 else None
     return LayerChoice(packages=packages, zh=zh, refusal=_refusal(image, packages, platform))
@@ -104,9 +105,9 @@ def _no_package(image: ImageDocument) -> str:
     if not image.layers:
         return f"image manifest contains no layers of type “{ZIP_LAYER}”, nor any other"
     kinds = dict.fromkeys(layer.media_type[:_LONGEST] or "none" for layer in image.layers)
-    named = ", ".join(f"“{kind}”" for kind in list(kinds)[:_SHOWN])
+    type_names = ", ".join(f"“{kind}”" for kind in list(kinds)[:_SHOWN])
     return (
-        f"image manifest contains no layers of type “{ZIP_LAYER}”, but has other unsupported formats ({named}); this"
+        f"image manifest contains no layers of type “{ZIP_LAYER}”, but has other unsupported formats ({type_names}); this"
         " OCI artifact might be intended for a different version of OpenTofu"
     )
 
@@ -118,10 +119,10 @@ def _layer_refusal(layer: Descriptor, platform: Platform) -> str:
         return f"the package is named by something that cannot be used: {error}"
     if algorithm != "sha256":
         return f"unsupported digest algorithm “{algorithm}” of the package, whose digest must be a SHA-256"
-    named = layer.platform
-    if named is not None and (named.os, named.architecture) != (platform.os, platform.arch):
-        written = f"{named.os}_{named.architecture}"[:_LONGEST]
-        return f"selected OCI artifact is for {written}, but was expected to be for {platform}"
+    declared = layer.platform
+    if declared is not None and (declared.os, declared.architecture) != (platform.os, platform.arch):
+        declared_name = f"{declared.os}_{declared.architecture}"[:_LONGEST]
+        return f"selected OCI artifact is for {declared_name}, but was expected to be for {platform}"
     return ""
 
 

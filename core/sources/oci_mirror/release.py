@@ -1,7 +1,7 @@
-"""One provider version at an OCI mirror: what its registry names for each platform, and what it really gives out.
+"""Check one provider version on an OCI mirror.
 
-What a registry names is a bare claim: the digest of a layer is the `zh` of the archive, once the archive was hashed
-here. A tag may be moved at any time, so it is asked again after every package, and everything else goes by digest.
+A layer digest is only a claimed `zh` until the archive has been hashed. Tags are mutable, so the tag is resolved again
+after each package and everything else is fetched by digest.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from lockwarden.core.values.versions import Version
 
 TERRAFORM_REFUSAL: Final = "Terraform knows no OCI mirrors, so that this source does not exist for it"
 BytesProgress = Callable[[int, int | None], None]
-"""Told how many bytes of a package there are so far, and of how many in all."""
+"""Receives the bytes downloaded so far and the total."""
 
 
 class Claim(Struct, frozen=True, kw_only=True):
@@ -41,44 +41,44 @@ class Claim(Struct, frozen=True, kw_only=True):
 
 
 class ExaminedManifest(Struct, frozen=True, kw_only=True):
-    """What looking at one platform's package gave."""
+    """The result of checking one platform's manifest and package."""
 
     package: PackageFacts
     manifest_digest: str = ""
     layer_digests: tuple[str, ...] = ()
     claims: tuple[Claim, ...] = ()
     false_claim: str = ""
-    """Why the claims are known to be wrong, or cannot be those of the package."""
+    """Why the claimed hashes are known to be wrong or inapplicable."""
     observations: tuple[tuple[Hash, Observation], ...] = ()
     problems: tuple[Problem, ...] = ()
 
 
 class MirrorPackages(Protocol):
-    """The packages of a release, of whatever shape."""
+    """The packages of a release, as zip layers or container images."""
 
     @property
     def platforms(self) -> frozenset[Platform]:
-        """The platforms that there are packages for."""
+        """The platforms that have a package."""
         ...
 
     @property
     def read(self) -> Mapping[Platform, ExaminedManifest]:
-        """What the registry's documents say of the platforms whose documents were read; nothing was downloaded."""
+        """Results from the manifests read so far, without downloading packages."""
         ...
 
     @property
     def signed_packages(self) -> Iterable[tuple[Platform, Hash]]:
-        """The archives that the index leads to, as the client selects them, by documents that were read."""
+        """The archives that OpenTofu would select from the index, among the manifests read so far."""
         ...
 
     async def examine(self, platform: Platform, progress: BytesProgress) -> ExaminedManifest:
-        """Get and hash the package of one of the platforms. Failures are part of what it gives."""
+        """Fetch and hash a platform's package, returning failures in the result."""
         ...
 
 
 @dataclass(kw_only=True)
 class OciRelease:
-    """The packages behind one tag, looked at one by one."""
+    """The packages under one tag, checked on demand."""
 
     source: SourceRef
     address: ProviderAddress
@@ -87,9 +87,9 @@ class OciRelease:
     """The part that all platforms share."""
     packages: MirrorPackages
     resolve: Callable[[], Awaitable[Digest]]
-    """What the tag leads to now; raises SourceError."""
+    """Returns the tag's current digest. Raises SourceError."""
     credentials: Callable[[], str]
-    """Where the credentials came from that were used so far."""
+    """Returns the origin of the credentials used so far."""
     report: Report
     problems: tuple[Problem, ...] = ()
     signatures: SignaturesBeside = NONE_BESIDE
@@ -97,16 +97,15 @@ class OciRelease:
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """The platforms that the index names packages for."""
         return self.packages.platforms
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        """What the registry's documents claim for each platform whose documents were read."""
+        """The hashes claimed by the manifests read so far."""
         return {
-            platform: frozenset(claim.hash for claim in known.claims)
-            for platform, known in self.packages.read.items()
-            if known.claims
+            platform: frozenset(claim.hash for claim in manifest.claims)
+            for platform, manifest in self.packages.read.items()
+            if manifest.claims
         }
 
     @cached_property
@@ -118,7 +117,7 @@ class OciRelease:
         return CheckedPackages(self._reports, self._look_at)
 
     async def check(self, platform: Platform) -> None:
-        """Get and hash the package of one platform, once."""
+        """Fetch and hash a platform's package at most once."""
         await self._checked.check(platform)
 
     async def _look_at(self, platform: Platform) -> ExaminedManifest:
@@ -129,12 +128,12 @@ class OciRelease:
         return examined
 
     async def _look_at_tag(self) -> None:
-        """Ask once more what the tag leads to. A move that was seen stays seen."""
+        """Resolve the tag again. A detected move stays reported even if the tag moves back."""
         if self._tag is not None and self._tag.severity is Severity.ERROR:
             return
         tag = f"the tag {self.chain.tag} in {self.chain.repository}"
         try:
-            now = await self.resolve()
+            current_digest = await self.resolve()
         except NotThereError:
             self._tag = self._moved(ProblemCode.OCI_TAG_GONE, f"{tag} was taken away while it was audited")
         except SourceError as error:
@@ -146,9 +145,11 @@ class OciRelease:
                 source=self.source.id,
             )
         else:
-            before = self.chain.index_digest
-            moved = f"{tag} was moved while it was audited: from {before} to {now}"
-            self._tag = None if str(now) == before else self._moved(ProblemCode.OCI_TAG_MOVED, moved)
+            original_digest = self.chain.index_digest
+            message = f"{tag} was moved while it was audited: from {original_digest} to {current_digest}"
+            self._tag = (
+                None if str(current_digest) == original_digest else self._moved(ProblemCode.OCI_TAG_MOVED, message)
+            )
 
     def _moved(self, code: ProblemCode, message: str) -> Problem:
         return Problem(
@@ -160,29 +161,35 @@ class OciRelease:
         )
 
     def source_answer(self) -> SourceAnswer:
-        """What is known so far, packages in the order of their platforms."""
-        looked_at = self._checked.in_order
-        known = {**self.packages.read, **self._checked.known}
-        unasked = [manifest for platform, manifest in sorted(known.items()) if platform not in self._checked.known]
-        problems = [problem for manifest in (*looked_at, *unasked) for problem in manifest.problems]
+        """Return the results so far, sorted by platform."""
+        checked = self._checked.in_order
+        manifests = {**self.packages.read, **self._checked.known}
+        unchecked = [
+            manifest for platform, manifest in sorted(manifests.items()) if platform not in self._checked.known
+        ]
+        problems = [problem for manifest in (*checked, *unchecked) for problem in manifest.problems]
         return SourceAnswer(
             source=self.source,
             outcome=Outcome.ANSWERED,
             observations=(
-                *(told for platform, manifest in sorted(known.items()) for told in self._listed(platform, manifest)),
-                *(observation for manifest in looked_at for observation in manifest.observations),
+                *(
+                    claim
+                    for platform, manifest in sorted(manifests.items())
+                    for claim in self._listed(platform, manifest)
+                ),
+                *(observation for manifest in checked for observation in manifest.observations),
                 *self.signatures.over(self.source.id, self.packages.signed_packages),
             ),
-            packages=tuple(manifest.package for manifest in looked_at),
+            packages=tuple(manifest.package for manifest in checked),
             platforms=self.platforms,
             problems=(*self.problems, *(() if self._tag is None else (self._tag,)), *problems),
-            chains=tuple(self._chains(known)),
+            chains=tuple(self._chains(manifests)),
             other_signatures=self.signatures.signatures,
             signature_gaps=(*self.signatures.gaps, *self._unread()),
         )
 
     def _unread(self) -> Iterator[str]:
-        """The platforms of a signed index of which is not known to which archive it leads."""
+        """Report the platforms whose archive in a signed index could not be determined."""
         if self.signatures.can_count:
             covered = {platform for platform, _ in self.packages.signed_packages}
             for platform in sorted(self.packages.platforms - covered, key=by_popularity):

@@ -1,7 +1,7 @@
-"""The signatures beside an index, and what the signed index leads to: a `zh` for every platform.
+"""Collect the signatures attached to an OCI index.
 
-Whoever signs an index signs the digests in it, and so every archive; neither the provider's name nor its version stand
-there. What the signatures are worth is told by the policy, which alone has keys.
+Signing an index covers its digests and therefore every archive, but not the provider's name or version. The policy has
+the keys and decides whether to trust a signature.
 """
 
 from __future__ import annotations
@@ -23,23 +23,21 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 
 MAX_SIGNATURES: Final = 64
-"""Of one document."""
 
 
 class SignaturesBeside(Struct, frozen=True, kw_only=True):
-    """What lies beside one document of a registry."""
+    """The signatures attached to one index."""
 
     signatures: tuple[SeenSignature, ...] = ()
     gaps: tuple[str, ...] = ()
-    """Where nobody could look; sentences."""
+    """Messages about lookups that failed."""
 
     @property
     def can_count(self) -> bool:
-        """Whether some signature is well-formed, so that it matters to what the document leads."""
         return any(signature.material is not None for signature in self.signatures)
 
     def over(self, source: str, packages: Iterable[tuple[Platform, Hash]]) -> Iterator[tuple[Hash, Observation]]:
-        """What the signatures cover, once it is known to which packages the document leads."""
+        """Yield an observation for each package and well-formed signature."""
         for platform, zh in packages:
             for signature in self.signatures:
                 if signature.material is not None:
@@ -50,13 +48,13 @@ NONE_BESIDE: Final = SignaturesBeside()
 
 
 async def signatures_beside(referrers: Referrers, body: bytes, *, name: str) -> SignaturesBeside:
-    """Look in every place for signatures over an index whose bytes are at hand. Failures are gaps."""
+    """Fetch all signatures for an index. Failures are recorded as gaps."""
     digest = Digest.of(body)
     document = SignedDocument(kind=SignedKind.OCI_INDEX, digest=str(digest), name=name)
-    beside = await referrers.beside(digest, _wanted)
-    seen = [_signature(layer, document, body) for layer in beside.layers]
-    distinct = list({_identity(signature): signature for signature in reversed(seen)}.values())[::-1]
-    gaps = list(beside.gaps)
+    attachments = await referrers.beside(digest, _wanted)
+    signatures = [_signature(layer, document, body) for layer in attachments.layers]
+    distinct = list({_identity(signature): signature for signature in reversed(signatures)}.values())[::-1]
+    gaps = list(attachments.gaps)
     if len(distinct) > MAX_SIGNATURES:
         gaps.append(f"there are {len(distinct)} signatures over {document.digest}; the limit is {MAX_SIGNATURES}")
     return SignaturesBeside(signatures=tuple(distinct[:MAX_SIGNATURES]), gaps=tuple(gaps))
@@ -75,5 +73,5 @@ def _signature(layer: LayerBeside, document: SignedDocument, body: bytes) -> See
 
 
 def _identity(seen: SeenSignature) -> object:
-    """What makes two finds one signature, wherever they lay; two signers of one payload are two."""
+    """Ignore where a signature was found, but distinguish different signers of one payload."""
     return seen if seen.material is None else seen.material

@@ -1,7 +1,6 @@
-"""An OCI mirror: provider packages in the repositories of a registry of container images, versions as tags.
+"""A source for OpenTofu's "Provider mirrors in OCI registries", where versions are tags.
 
-Protocol: OpenTofu, "Provider mirrors in OCI registries", over the OCI Distribution Specification. A mirror signs
-nothing; its digests only say which bytes it means.
+Digests identify packages but do not authenticate them.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ from lockwarden.core.values.versions import Version
 
 
 class OciMirrorSource:
-    """The mirror whose repositories `names` leads to."""
+    """An OCI mirror whose repositories are derived from the `names` template."""
 
     def __init__(
         self,
@@ -39,7 +38,7 @@ class OciMirrorSource:
         *,
         id: str = "",  # noqa: A002 - the port's word
     ) -> None:
-        """Without an `id` the mirror is called by its template up to the first slash."""
+        """`id` defaults to the template up to its first slash."""
         self.ref = SourceRef(
             id=id or names.text.partition("/")[0], kind=SourceKind.OCI_MIRROR, location=f"oci://{names.text}"
         )
@@ -52,7 +51,7 @@ class OciMirrorSource:
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: Report
     ) -> OpenRelease:
-        """Find the version's tag, read what it leads to, and the manifests of its platforms; download nothing."""
+        """Resolve the version's tag and read its manifests, without downloading packages."""
         report(LookupStarted(address=address, version=version, source=self.ref.id))
         try:
             repository = self._repository(address)

@@ -1,4 +1,4 @@
-"""What is no provider package, and how to tell whoever expected one: at least as clearly as the client does."""
+"""Errors for OCI artifacts that are not provider packages, modelled on OpenTofu's messages."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from lockwarden.core.values.errors import BadAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
 PACKAGE_LABEL: Final = "org.opentofu.package-type"
-"""Label of container images that hold an OpenTofu package, by the first proposal for OCI registries."""
+"""The image label for OpenTofu packages in the first OCI proposal."""
 _LONGEST: Final = 200
 _LOOK: Final = (
     f"a provider is an index whose artifactType is {PROVIDER}; look whether the repository template leads to the right"
@@ -37,22 +37,22 @@ _MODULE_LABELS: Final = frozenset({"module", "modules"})
 
 
 def wrong_kind(message: str, *, hint: str = _LOOK) -> BadAnswerError:
-    """The error that a tag leads to something else than a provider."""
+    """Build the error for a tag that does not point to a provider."""
     return BadAnswerError(message, stage=Stage.INDEX, code=ProblemCode.OCI_WRONG_KIND, hint=hint)
 
 
 def wrong_index(artifact_type: str, *, entries_are_targets: bool) -> BadAnswerError:
-    """An index of another artifact type than a provider's. `entries_are_targets`: its entries have a provider's."""
-    shown = artifact_type[:_LONGEST]
+    """Describe an index with the wrong artifact type. `entries_are_targets` means its entries have the right one."""
+    display_type = artifact_type[:_LONGEST]
     if artifact_type == MODULE:
-        return wrong_kind(f"{_IS_MODULE}: the index has the artifact type “{shown}”")
+        return wrong_kind(f"{_IS_MODULE}: the index has the artifact type “{display_type}”")
     if artifact_type == PROVIDER_TARGET:
         return wrong_kind(
-            f"unexpected artifact type “{shown}”: it is that of an index's entries, and the index has “{PROVIDER}”",
+            f"unexpected artifact type “{display_type}”: it is that of an index's entries, and the index has “{PROVIDER}”",
             hint=_PUSH,
         )
     if artifact_type:
-        return wrong_kind(f"unexpected artifact type “{shown}”: the index of a provider has “{PROVIDER}”")
+        return wrong_kind(f"unexpected artifact type “{display_type}”: the index of a provider has “{PROVIDER}”")
     missing = (
         f"unexpected artifact type “”: the index has none (“artifactType”), and that of a provider has “{PROVIDER}”"
     )
@@ -62,17 +62,17 @@ def wrong_index(artifact_type: str, *, entries_are_targets: bool) -> BadAnswerEr
 
 
 def wrong_entries(foreign: tuple[str, ...]) -> BadAnswerError:
-    """A provider's index none of whose entries is typed as a provider's package; `foreign` are their types."""
+    """Describe a provider index in which no entry has the provider target type."""
     typed = [text for text in foreign if text]
-    begin = "provider image manifest has unsupported artifact type"
+    prefix = "provider image manifest has unsupported artifact type"
     if typed:
-        return wrong_kind(f"{begin} “{typed[-1][:_LONGEST]}”, which should be “{PROVIDER_TARGET}”", hint=_PUSH)
-    what = "the index's entries have none" if foreign else "the index has no entries"
-    return wrong_kind(f"{begin}: {what}; {_IS_CONTAINER}", hint=_PUSH)
+        return wrong_kind(f"{prefix} “{typed[-1][:_LONGEST]}”, which should be “{PROVIDER_TARGET}”", hint=_PUSH)
+    detail = "the index's entries have none" if foreign else "the index has no entries"
+    return wrong_kind(f"{prefix}: {detail}; {_IS_CONTAINER}", hint=_PUSH)
 
 
 def wrong_image(artifact_type: str, config_type: str) -> BadAnswerError:
-    """A tag that leads to an image manifest directly, which is no container image that says what it holds."""
+    """Describe a tag that points directly to a manifest other than a labelled container image."""
     if artifact_type == MODULE:
         return wrong_kind(f"{_IS_MODULE}; {_DIRECT}")
     if artifact_type == PROVIDER_TARGET:
@@ -89,25 +89,25 @@ def wrong_image(artifact_type: str, config_type: str) -> BadAnswerError:
 
 
 def wrong_media_type(media_type: str) -> BadAnswerError:
-    """A tag that leads to neither an index nor an image."""
+    """Describe a tag that points to neither an index nor an image."""
     if media_type == OCI_DESCRIPTOR:
         return wrong_kind("found OCI descriptor but expected multi-platform index manifest")
-    shown = media_type[:_LONGEST]
-    return wrong_kind(f"unsupported media type “{shown}” for OCI index manifest, which should be “{OCI_INDEX}”")
+    display_type = media_type[:_LONGEST]
+    return wrong_kind(f"unsupported media type “{display_type}” for OCI index manifest, which should be “{OCI_INDEX}”")
 
 
 def unlabelled(media_type: str) -> BadAnswerError:
-    """A container image, of one platform or several, that says nothing of OpenTofu."""
-    says = f"a container image that is not intended for OpenTofu: its configuration has no label {PACKAGE_LABEL}"
+    """Describe a container image that has no OpenTofu label."""
+    description = f"a container image that is not intended for OpenTofu: its configuration has no label {PACKAGE_LABEL}"
     if media_type == DOCKER_LIST:
-        return wrong_kind(f"unsupported media type “{DOCKER_LIST}” for OCI index manifest; this is {says}")
+        return wrong_kind(f"unsupported media type “{DOCKER_LIST}” for OCI index manifest; this is {description}")
     if media_type in INDEXES:
-        return wrong_kind(f"unexpected artifact type “” of the index; this is {says}")
-    return wrong_kind(f"{_DIRECT}; this is {says}")
+        return wrong_kind(f"unexpected artifact type “” of the index; this is {description}")
+    return wrong_kind(f"{_DIRECT}; this is {description}")
 
 
 def wrong_label(value: str) -> BadAnswerError | None:
-    """A container image that says it holds something else than a provider; None for one that holds a provider."""
+    """Return an error unless the label identifies a provider."""
     if value in _PROVIDER_LABELS:
         return None
     if value in _MODULE_LABELS:

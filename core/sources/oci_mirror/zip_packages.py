@@ -1,4 +1,4 @@
-"""Packages as OpenTofu has them in OCI registries: an index, a manifest a platform, one layer that is the zip."""
+"""OpenTofu's OCI provider layout: an index with one manifest per platform, each with one zip layer."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 READ_AHEAD: Final = 64
-"""Manifests that are read before a package is asked for, to show their claims. Go knows fewer platforms."""
+"""Maximum manifests prefetched for their claimed hashes. Go supports fewer platforms than this."""
 _OTHER_BYTES: Final = "what the registry gives out does not have this digest"
 
 
 @dataclass(kw_only=True)
 class ZipPackages:
-    """The packages that an index names."""
+    """The zip packages in a provider index."""
 
     source: SourceRef
     provider_type: str
@@ -45,45 +45,44 @@ class ZipPackages:
     manifests: Manifests
     blobs: Blobs
     refusal: str = ""
-    """Why the client refuses everything behind this tag."""
+    """Why OpenTofu rejects everything under this tag, if it does."""
     _read: dict[Platform, _Target] = field(default_factory=dict)
 
     @property
     def platforms(self) -> frozenset[Platform]:
-        """The platforms that the index names packages for."""
         return frozenset(self.offers.offers)
 
     @property
     def read(self) -> Mapping[Platform, ExaminedManifest]:
-        """What the manifests say that were read; those that failed are a problem."""
+        """Results for the manifests read so far, including failures."""
         return {platform: self._described(target) for platform, target in self._read.items()}
 
     async def read_ahead(self, first: Iterable[Platform]) -> None:
-        """Read the manifests of these platforms, and of others, as many as an honest index has."""
-        wanted = dict.fromkeys(platform for platform in first if platform in self.platforms)
-        wanted |= dict.fromkeys(sorted(self.platforms, key=by_popularity))
+        """Prefetch up to READ_AHEAD manifests, starting with the preferred platforms."""
+        ordered = dict.fromkeys(platform for platform in first if platform in self.platforms)
+        ordered |= dict.fromkeys(sorted(self.platforms, key=by_popularity))
         async with asyncio.TaskGroup() as group:
-            for platform in list(wanted)[:READ_AHEAD]:
+            for platform in list(ordered)[:READ_AHEAD]:
                 group.create_task(self._target(platform))
 
     @property
     def signed_packages(self) -> Iterator[tuple[Platform, Hash]]:
-        """The one archive of each manifest that was read and that the client would take; what it refuses is none."""
+        """The archive of each manifest that has been read and that OpenTofu would accept."""
         for platform, target in self._read.items():
             zh = None if target.choice is None else target.choice.zh
             if zh is not None and not target.refusal and not self.offers.refusal:
                 yield platform, zh
 
     async def _target(self, platform: Platform) -> _Target:
-        known = self._read.get(platform)
-        if known is None or isinstance(known.error, NoAnswerError):
+        cached = self._read.get(platform)
+        if cached is None or isinstance(cached.error, NoAnswerError):
             self._read[platform] = await self._read_target(platform)
         return self._read[platform]
 
     async def _read_target(self, platform: Platform) -> _Target:
         entries = self.offers.offers[platform]
-        if refusal := ambiguity(platform, entries):
-            return _Target(platform=platform, refusal=refusal)
+        if rejection := ambiguity(platform, entries):
+            return _Target(platform=platform, refusal=rejection)
         try:
             manifest = await self.manifests.get(entries[0], stage=Stage.METADATA)
             choice = layer_of(read_image(manifest.body), platform)
@@ -95,20 +94,20 @@ class ZipPackages:
 
     def _described(self, target: _Target) -> ExaminedManifest:
         problems = tuple(self._target_problems(target))
-        facts = PackageFacts(platform=target.platform, outcome=Outcome.NOT_ASKED)
+        package = PackageFacts(platform=target.platform, outcome=Outcome.NOT_ASKED)
         if target.error is not None:
-            facts = replace(
-                facts,
+            package = replace(
+                package,
                 outcome=Outcome.NO_ANSWER,
                 detail=target.error.message,
                 cause=self._identify(target.error, target.manifest_digest),
             )
         elif target.refusal:
-            facts = replace(facts, outcome=Outcome.ANSWERED, detail=target.refusal)
-        if facts.outcome is Outcome.ANSWERED:
-            facts = replace(facts, client_refusal=self._client_refusal(target, ""))
+            package = replace(package, outcome=Outcome.ANSWERED, detail=target.refusal)
+        if package.outcome is Outcome.ANSWERED:
+            package = replace(package, client_refusal=self._client_refusal(target, ""))
         return ExaminedManifest(
-            package=facts,
+            package=package,
             manifest_digest=target.manifest_digest,
             layer_digests=tuple(layer.digest for layer in target.layers),
             claims=tuple(target.claims),
@@ -149,20 +148,20 @@ class ZipPackages:
             )
 
     async def examine(self, platform: Platform, progress: BytesProgress) -> ExaminedManifest:
-        """Download and hash the package of a platform, unless it is known what bytes with its digest are."""
+        """Download and hash a platform's package, unless its digest is cached."""
         target = await self._target(platform)
-        known = self._described(target)
+        result = self._described(target)
         if target.error is not None or target.refusal or not target.layers:
-            return known
+            return result
         layer = target.layers[0]
         try:
-            blob = await self.blobs.examined(layer, on_bytes=lambda got: progress(got, layer.size))
+            blob = await self.blobs.examined(layer, on_bytes=lambda received: progress(received, layer.size))
         except SourceError as error:
-            return self._failed(known, error)
-        return self._judged(known, target, blob, Digest.parse(layer.digest))
+            return self._failed(result, error)
+        return self._judged(result, target, blob, Digest.parse(layer.digest))
 
     def _failed(self, known: ExaminedManifest, error: SourceError) -> ExaminedManifest:
-        # Also a blob that is missing is no answer: the index names the package, so the release has it.
+        # The index lists the package, so even a missing blob does not prove that the release lacks it.
         platform = known.package.platform
         problem = Problem(
             code=error.code or ProblemCode.PACKAGE_FAILED,
@@ -172,13 +171,13 @@ class ZipPackages:
             hint=error.hint,
             source=self.source.id,
         )
-        facts = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, cause=problem.cause)
-        return replace(known, package=facts, problems=(*known.problems, problem))
+        package = PackageFacts(platform=platform, outcome=Outcome.NO_ANSWER, detail=error.message, cause=problem.cause)
+        return replace(known, package=package, problems=(*known.problems, problem))
 
     def _judged(self, known: ExaminedManifest, target: _Target, blob: Blob, digest: Digest) -> ExaminedManifest:
         stored, platform = blob.stored, target.platform
-        wrong = "" if digest.zh == stored.zh else f"provider package does not match digest {digest}"
-        facts = PackageFacts(
+        mismatch = "" if digest.zh == stored.zh else f"provider package does not match digest {digest}"
+        package = PackageFacts(
             platform=platform,
             outcome=Outcome.ANSWERED,
             location=blob.location,
@@ -187,19 +186,19 @@ class ZipPackages:
             zh=stored.zh,
             h1_archive=None if stored.facts is None else stored.facts.h1_archive,
             h1_directory=None if stored.facts is None else stored.facts.h1_directory,
-            promised=frozenset() if wrong else frozenset({stored.zh}),
-            client_refusal=self._client_refusal(target, wrong or stored_refusal(stored, self.provider_type)),
+            promised=frozenset() if mismatch else frozenset({stored.zh}),
+            client_refusal=self._client_refusal(target, mismatch or stored_refusal(stored, self.provider_type)),
             detail=unhashable(stored),
         )
         problems = [*known.problems]
-        if wrong:
-            problems.append(self._mismatch(platform, wrong, stored.zh))
+        if mismatch:
+            problems.append(self._mismatch(platform, mismatch, stored.zh))
         problems += stored_problems(stored, self.provider_type, platform=platform, source=self.source.id)
         return replace(
             known,
-            package=facts,
-            false_claim=_OTHER_BYTES if wrong else "",
-            observations=tuple(self._observed(blob, platform, wrong)),
+            package=package,
+            false_claim=_OTHER_BYTES if mismatch else "",
+            observations=tuple(self._observed(blob, platform, mismatch)),
             problems=tuple(problems),
         )
 
@@ -233,17 +232,17 @@ class ZipPackages:
 
 
 class _Target(Struct, frozen=True, kw_only=True):
-    """What is known of one platform's package before it is downloaded."""
+    """A platform's package metadata, before the download."""
 
     platform: Platform
     entry: Descriptor | None = None
-    """What the index says of the manifest; None where it says two things."""
+    """The index entry, or None if there are several."""
     manifest: Manifest | None = None
     choice: LayerChoice | None = None
     error: SourceError | None = None
-    """Why the manifest could not be had."""
+    """Why the manifest could not be fetched."""
     refusal: str = ""
-    """Why the client refuses it, having read it."""
+    """Why OpenTofu rejects the manifest, if it does."""
 
     @property
     def layers(self) -> tuple[Descriptor, ...]:
@@ -252,12 +251,11 @@ class _Target(Struct, frozen=True, kw_only=True):
 
     @property
     def manifest_digest(self) -> str:
-        """The digest by which the index names the manifest."""
         return "" if self.entry is None else self.entry.digest
 
     @property
     def claims(self) -> Iterator[Claim]:
-        """The `zh` of every archive that the manifest names."""
+        """The `zh` of every archive in the manifest."""
         if self.manifest is None:
             return
         document = Document(
@@ -269,6 +267,6 @@ class _Target(Struct, frozen=True, kw_only=True):
             try:
                 zh = Digest.parse(layer.digest).zh
             except ValueError:
-                continue  # told as the reason of the refusal
+                continue  # already reported as the rejection reason
             if zh is not None:
                 yield Claim(hash=zh, document=document)

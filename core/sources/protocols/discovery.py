@@ -1,7 +1,6 @@
-"""Service discovery: where a host's provider registry answers, from `https://HOST/.well-known/terraform.json`.
+"""Locate a host's provider registry through `https://HOST/.well-known/terraform.json` (terraform-svchost).
 
-Both clients use the same protocol (terraform-svchost). A service's URL may be relative to where the document came from
-in the end; whether it may be asked is judged when it is.
+Service URLs may be relative to the document's final URL. The URL rules are enforced when they are requested.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import resolved
 
 PROVIDERS: Final = "providers.v1"
-"""The service that this client knows: version 1 of the provider registry protocol."""
+"""The only supported version of the provider registry protocol."""
 WELL_KNOWN: Final = "/.well-known/terraform.json"
 _OTHERS_ANSWER: Final = (
     "this host is a provider registry, so a proxy, a filter or an entry for its name may answer in its place: look at"
@@ -26,15 +25,13 @@ _OTHERS_ANSWER: Final = (
 
 
 def discovery_url(host: Hostname) -> str:
-    """Where the host's discovery document is."""
     return f"https://{host.ascii}{WELL_KNOWN}"
 
 
 def providers_service(services: Mapping[str, Any], *, base: str, host: Hostname, said: str = "") -> str:
-    """The absolute URL of the provider registry among a host's services; `base` is the URL of the document, `said` what
-    the host says in its place.
+    """Return the provider registry's URL, resolved against the discovery document's URL `base`.
 
-    Raises NotThereError when the host offers none of this version, BadAnswerError when its URL cannot be used.
+    Raises NotThereError if the host has no registry, and BadAnswerError for an invalid URL or another protocol version.
     """
     if PROVIDERS not in services:
         raise _not_offered(services, host, said)
@@ -45,10 +42,10 @@ def providers_service(services: Mapping[str, Any], *, base: str, host: Hostname,
 
 
 def configured_service(services: Mapping[str, str | None], host: Hostname) -> str:
-    """The absolute URL of the provider registry that the operator's `host` block names in place of discovery.
+    """Return the registry URL from a `host` block, which replaces discovery.
 
-    It is the operator's word, wherever it leads. What that registry names then is a server's word again. Raises
-    BadAnswerError when the block names none: no server was asked, so that nothing is known to be absent.
+    The user's URL may point anywhere, but URLs that this registry returns are untrusted. A missing URL raises
+    BadAnswerError rather than NotThereError, because no server was queried.
     """
     value = services.get(PROVIDERS)
     if not value:
@@ -69,7 +66,7 @@ def _block_unusable(host: Hostname, what: str, remedy: str) -> BadAnswerError:
 
 
 def mirror_instead(error: NotThereError, mirror: str) -> NotThereError:
-    """The same answer of a host without a registry, at whose root a network mirror serves the provider."""
+    """Extend a discovery error to explain that the host appears to be a network mirror."""
     return NotThereError(
         f"{error.message}, but answers as a network mirror does; give {mirror} as a source of its own",
         stage=error.stage,
@@ -79,10 +76,10 @@ def mirror_instead(error: NotThereError, mirror: str) -> NotThereError:
 
 
 def _not_offered(services: Mapping[str, Any], host: Hostname, said: str) -> SourceError:
-    others = sorted(name for name in services if name.startswith("providers."))
-    if others:
+    other_versions = sorted(name for name in services if name.startswith("providers."))
+    if other_versions:
         return BadAnswerError(
-            f"{host.display} offers its provider registry only as {', '.join(others[:4])}, which is another protocol",
+            f"{host.display} offers its provider registry only as {', '.join(other_versions[:4])}, which is another protocol",
             stage=Stage.DISCOVERY,
             code=ProblemCode.REGISTRY_PROTOCOL_UNKNOWN,
             hint="neither client knows it; ask who runs the registry whether it offers providers.v1, too",

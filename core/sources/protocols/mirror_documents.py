@@ -1,4 +1,4 @@
-"""The two documents of a network mirror: which versions it has, and the archives of one version."""
+"""Parse a network mirror's `index.json` and `VERSION.json`."""
 
 from __future__ import annotations
 
@@ -14,35 +14,34 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 MAX_VERSIONS: Final = 50_000
-"""Versions in an index. The providers with the most releases have several hundred."""
+"""The providers with the most releases have several hundred."""
 MAX_ARCHIVES: Final = 1_000
-"""Platforms of one version. Go knows fewer than fifty."""
+"""Per version. Go supports fewer than 50 platforms."""
 MAX_HASHES: Final = 1_000
-"""Hashes listed for one archive. One of each scheme is usual."""
+"""Per archive. One hash per scheme is typical."""
 MAX_TEXT: Final = 8_192
-"""Characters in a URL, a platform name or a hash."""
 
 
 class MirrorIndex(Struct, frozen=True, kw_only=True):
-    """The versions of a provider that a mirror says it has."""
+    """The versions that a mirror lists for a provider."""
 
     versions: frozenset[Version]
     skipped: tuple[str, ...]
-    """Keys that are not versions; the clients pass over them."""
+    """Keys that are not valid versions. Terraform ignores them."""
 
 
 class MirrorArchive(Struct, frozen=True, kw_only=True):
-    """What a mirror says of the archive for one platform."""
+    """A mirror's entry for one platform."""
 
     key: str
-    """The name that the mirror gives the platform."""
+    """The raw platform name."""
     platform: Platform | None
-    """None when the name is not a platform; no client ever looks at such an entry."""
+    """None if `key` is invalid. Terraform ignores such entries."""
     url: str
-    """As written: relative to the URL that the document came from in the end."""
+    """The raw URL, relative to the document's final URL."""
     hashes: tuple[Hash, ...]
     malformed: tuple[str, ...]
-    """Listed texts without a scheme, over which a client stumbles."""
+    """Hashes without a scheme, which Terraform rejects."""
 
 
 class _Nothing(msgspec.Struct):
@@ -77,7 +76,7 @@ def read_mirror_index(body: bytes) -> MirrorIndex:
 
 
 def read_archives(body: bytes) -> tuple[MirrorArchive, ...]:
-    """Read `VERSION.json`, one archive a platform in the document's order. Raises BodyError."""
+    """Read `VERSION.json`, preserving the order of its archives. Raises BodyError."""
     archives = read_json(body, _ArchivesBody).archives
     _limit(len(archives), MAX_ARCHIVES, "platforms")
     return tuple(_archive(key, entry) for key, entry in archives.items())

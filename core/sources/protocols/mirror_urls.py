@@ -1,4 +1,4 @@
-"""The URLs of a network mirror: of its documents, and of the archives that its documents point at."""
+"""Build the URLs of a network mirror's documents and archives."""
 
 from __future__ import annotations
 
@@ -11,26 +11,25 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import resolved
 
 _UNESCAPED: Final = "$&+,:;=@"
-"""What Go leaves as it is in a path, beside letters, digits and -._~"""
+"""Characters that Go does not escape in a path, in addition to letters, digits and `-._~`."""
 
 
 def document_url(base: str, address: ProviderAddress, name: str) -> str:
-    """The URL of one document about a provider, relative to the mirror's base URL as the clients have it.
+    """Build a document URL as Terraform does, with the provider's host in Punycode.
 
-    The host is in punycode. A base that does not end in a slash loses its last part, as with the clients; what stands
-    before it stays as it is, `//` too.
+    A `base` without a trailing slash loses its last segment. The rest is preserved, including any `//`.
     """
     parts = (address.hostname.ascii, address.namespace, address.type, name)
-    folder, slash, _ = base.rpartition("/")
-    if folder.endswith(":/"):
-        folder = base
-    return f"{folder}{slash}{'/'.join(quote(part, safe=_UNESCAPED) for part in parts)}"
+    directory, slash, _ = base.rpartition("/")
+    if directory.endswith(":/"):
+        directory = base
+    return f"{directory}{slash}{'/'.join(quote(part, safe=_UNESCAPED) for part in parts)}"
 
 
 def archive_url(document: str, written: str) -> str:
-    """The URL of an archive, which is written relative to the final URL of the document that names it.
+    """Resolve an archive URL against its document's final URL. Raises BadAnswerError.
 
-    Any scheme and host may come out; whether it may be asked is judged when it is asked. Raises BadAnswerError.
+    The result may have any scheme and host. The URL rules are enforced when it is requested.
     """
     if not written:
         raise BadAnswerError(

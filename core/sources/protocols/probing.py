@@ -1,7 +1,6 @@
-"""Asks a host once whether it speaks the other protocol, after it was no use in the one that it was asked in.
+"""Detect a registry that was configured as a network mirror, or the reverse.
 
-A registry's URL is easily taken for that of a network mirror, and the reverse; both end in "not found". What comes out
-here is for a message. It is never evidence about a package.
+Both mistakes only produce "not found". Probe results improve the error message and are never evidence about a package.
 """
 
 from __future__ import annotations
@@ -23,21 +22,20 @@ from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.urls import host_of, redacted, resolved
 
 _LIMIT: Final = 1024 * 1024
-"""Bytes of an answer to a probe."""
 _JSON: Final = frozenset({"application/json"})
 _ACCEPT: Final = "application/json"
 _OK: Final = 200
 _REGISTRY_PATH: Final = "/providers/"
-"""How the path of a provider registry's base URL ends nearly everywhere."""
+"""The conventional suffix of a provider registry's base URL."""
 
 
 class RegistryTrace(Struct, frozen=True, kw_only=True):
-    """What shows that a provider registry stands where a network mirror should."""
+    """A provider registry found where a network mirror was expected."""
 
     url: str
-    """The registry's base URL, without secrets."""
+    """The registry's redacted base URL."""
     certain: bool
-    """Whether the URL itself is the registry's; otherwise only its host offers one."""
+    """True if the mirror URL is the registry, and False if they only share a host."""
 
 
 class _Protocol(StrEnum):
@@ -46,19 +44,19 @@ class _Protocol(StrEnum):
 
 
 class _Heard(Struct, frozen=True, kw_only=True):
-    """What a host answered, in which protocol."""
+    """The protocol that a host responded with."""
 
     protocol: _Protocol
     url: str
-    """The base URL of what speaks it."""
+    """The service's base URL."""
     only_at: str = ""
-    """The base URL that the answer is about; the empty string where it is about the whole host."""
+    """The base URL that this result applies to. Empty if it applies to the whole host."""
 
 
 class Probes:
-    """The probes of one audit: at most one request to a host, without credentials, redirects and retries.
+    """Sends at most one request per host, without credentials, redirects or retries.
 
-    Sources that share it share the answers. A probe that fails in any way says nothing.
+    Results are shared between sources. A failed probe is inconclusive.
     """
 
     def __init__(self, http: HttpClient) -> None:
@@ -66,42 +64,41 @@ class Probes:
         self._heard: Once[str, _Heard | None] = Once()
 
     async def registry_at(self, base: str, address: ProviderAddress) -> RegistryTrace | None:
-        """Whether a provider registry answers at a mirror's base URL or its host; None where nothing shows it.
+        """Look for a provider registry at a mirror's URL or on its host.
 
-        A base URL that looks like a registry's is asked for the versions of the provider, any other's host for its
-        discovery document.
+        If the URL looks like a registry's, request the provider's versions. Otherwise use service discovery.
         """
         try:
             url = httpx.URL(base)
         except httpx.InvalidURL:
             return None
 
-        async def ask() -> _Heard | None:
+        async def probe() -> _Heard | None:
             if url.path.endswith(_REGISTRY_PATH):
                 return await self._versions(base, address)
             return await self._discovery(str(url.join(WELL_KNOWN)))
 
-        heard = await self._once(host_of(url), ask)
-        if heard is None or heard.protocol is not _Protocol.REGISTRY or heard.only_at not in {"", base}:
+        result = await self._once(host_of(url), probe)
+        if result is None or result.protocol is not _Protocol.REGISTRY or result.only_at not in {"", base}:
             return None
-        return RegistryTrace(url=redacted(heard.url), certain=url.path == "/" or heard.url == base)
+        return RegistryTrace(url=redacted(result.url), certain=url.path == "/" or result.url == base)
 
     async def mirror_at(self, host: Hostname, address: ProviderAddress) -> str:
-        """The base URL of a network mirror at the root of a host that serves the provider, or the empty string."""
+        """Return the host's root URL if a network mirror there has the provider, or an empty string."""
         if ":" in address.hostname.ascii:
             return ""  # no network mirror can serve it
         base = f"https://{host.ascii}/"
-        heard = await self._once(host.ascii, lambda: self._index(base, address))
-        return heard.url if heard is not None and heard.protocol is _Protocol.MIRROR else ""
+        result = await self._once(host.ascii, lambda: self._index(base, address))
+        return result.url if result is not None and result.protocol is _Protocol.MIRROR else ""
 
     async def _once(self, host: str, ask: Callable[[], Awaitable[_Heard | None]]) -> _Heard | None:
-        async def silent() -> _Heard | None:
+        async def try_probe() -> _Heard | None:
             try:
                 return await ask()
             except (SourceError, BodyError):
                 return None
 
-        return await self._heard.get(host, silent)
+        return await self._heard.get(host, try_probe)
 
     async def _discovery(self, url: str) -> _Heard | None:
         body = await self._get(url, Stage.DISCOVERY)
@@ -113,19 +110,19 @@ class Probes:
     async def _versions(self, base: str, address: ProviderAddress) -> _Heard | None:
         url = httpx.URL(base).join(f"{address.namespace}/{address.type}/versions")
         body = await self._get(str(url), Stage.VERSIONS)
-        listed = bool(body) and bool(read_versions(body).versions)
-        return _Heard(protocol=_Protocol.REGISTRY, url=base, only_at=base) if listed else None
+        has_versions = bool(body) and bool(read_versions(body).versions)
+        return _Heard(protocol=_Protocol.REGISTRY, url=base, only_at=base) if has_versions else None
 
     async def _index(self, base: str, address: ProviderAddress) -> _Heard | None:
         from lockwarden.core.sources.protocols.mirror_documents import read_mirror_index
         from lockwarden.core.sources.protocols.mirror_urls import document_url
 
         body = await self._get(document_url(base, address, "index.json"), Stage.INDEX)
-        listed = bool(body) and bool(read_mirror_index(body).versions)
-        return _Heard(protocol=_Protocol.MIRROR, url=base) if listed else None
+        has_versions = bool(body) and bool(read_mirror_index(body).versions)
+        return _Heard(protocol=_Protocol.MIRROR, url=base) if has_versions else None
 
     async def _get(self, url: str, stage: Stage) -> bytes:
-        """The body of a 200 that is JSON; nothing for any other status. Raises SourceError."""
+        """Return the JSON body of a 200 response, or empty bytes for another status. Raises SourceError."""
         document = await self._http.get_document(
             url,
             stage=stage,

@@ -1,8 +1,7 @@
-"""The JSON answers of an origin registry as values: its services, a provider's versions, a package's metadata.
+"""Parse an origin registry's discovery, version list and package metadata responses.
 
-What no client could go on without is checked here and refused. Some parts a client merely ignores or stumbles over:
-other versions, the `packages` object, the proposed `hashes`. Each is read on its own and kept with its flaw. So the
-rest of the answer still says what it says.
+Errors in essential fields are raised. Individual versions, `packages` and the proposed `hashes` field are parsed
+separately and record their own errors, so that the rest of the response stays usable.
 """
 
 from __future__ import annotations
@@ -20,81 +19,79 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 MAX_VERSIONS: Final = 50_000
-"""Versions in a list. The providers with the most releases have several hundred."""
+"""The providers with the most releases have several hundred."""
 MAX_PLATFORMS: Final = 256
-"""Platforms of one release. Go knows fewer than fifty."""
+"""Per version. Go supports fewer than 50 platforms."""
 MAX_HASHES: Final = 10_000
-"""Hashes in one answer beside the list of checksums. One of each scheme and platform is usual."""
+"""Per response. One hash per scheme and platform is typical."""
 MAX_KEYS: Final = 64
-"""Signing keys that are looked at. One or two are usual."""
+"""Further keys are ignored. One or two are typical."""
 MAX_TEXT: Final = 8_192
-"""Characters in a URL, a name, a hash or a warning."""
 
 
 class VersionsAnswer(Struct, frozen=True, kw_only=True):
-    """The releases of a provider that its registry lists."""
+    """The versions that a registry lists for a provider."""
 
     versions: tuple[Version, ...]
-    """Every version of the list, in its order."""
+    """In the registry's order."""
     platforms: Mapping[Version, frozenset[Platform]]
-    """The platforms of each release for which the list says any; the clients ignore them."""
+    """The platforms listed for each version, if any. Terraform ignores them."""
     invalid: tuple[str, ...]
-    """Texts that are no version; the clients refuse the whole list for one of them."""
+    """Invalid version strings. Terraform rejects the whole list if there are any."""
     warnings: tuple[str, ...]
 
 
 class PackageClaim(Struct, frozen=True, kw_only=True):
-    """What the `packages` object says of one platform."""
+    """One platform's entry in the `packages` object."""
 
     platform: Platform
     hashes: tuple[Hash, ...]
     size: int
-    """Bytes; 0 where the answer does not say."""
+    """In bytes, or 0 if unspecified."""
 
 
 class UnsignedPackages(Struct, frozen=True, kw_only=True):
-    """The `packages` object; empty where there is none."""
+    """The optional `packages` object."""
 
     claims: tuple[PackageClaim, ...] = ()
     flaw: str = ""
-    """Why OpenTofu stumbles over it, as the end of a sentence; what can be read is in `claims`."""
+    """Why OpenTofu rejects the object, phrased to follow "the response". Valid entries are still in `claims`."""
 
     def claim(self, platform: Platform) -> PackageClaim | None:
-        """What it says of one platform, or None."""
         return next((claim for claim in self.claims if claim.platform == platform), None)
 
 
 class ExtraHashes(Struct, frozen=True, kw_only=True):
-    """The `hashes` property in either of the shapes that were proposed for it; no client reads it yet."""
+    """The `hashes` field in either proposed format. Neither Terraform nor OpenTofu reads it yet."""
 
     by_zh: tuple[tuple[Hash, tuple[Hash, ...]], ...] = ()
     flat: tuple[Hash, ...] = ()
     flaw: str = ""
-    """What of it cannot be read, as the end of a sentence."""
+    """What could not be parsed, phrased to follow "the response"."""
 
 
 class MetadataAnswer(Struct, frozen=True, kw_only=True):
-    """What a registry says of one platform's package."""
+    """A registry's metadata for one platform's package."""
 
     protocols: tuple[str, ...]
     os: str
     arch: str
     filename: str
     download_url: str
-    """As written: relative to the URL that the answer came from in the end. So are the other two."""
+    """All three URLs are raw, and relative to the response's final URL."""
     shasum: str
     shasums_url: str
     shasums_signature_url: str
     keys: tuple[str, ...]
-    """Armoured key blocks in the registry's order; an empty text where an entry has none."""
+    """Armoured keys in the registry's order, with an empty string for an entry without one."""
     surplus_keys: int = 0
-    """How many keys were left out because there are more than MAX_KEYS."""
+    """The number of keys dropped because of MAX_KEYS."""
     packages: UnsignedPackages = UnsignedPackages()
     extra: ExtraHashes = ExtraHashes()
 
     @property
     def reported(self) -> tuple[Hash, ...]:
-        """Every hash that it reports, each time."""
+        """All hashes in `packages` and `hashes`, including duplicates."""
         claimed = (hash_ for claim in self.packages.claims for hash_ in claim.hashes)
         paired = (hash_ for zh, contents in self.extra.by_zh for hash_ in (zh, *contents))
         return (*claimed, *paired, *self.extra.flat)
@@ -150,44 +147,44 @@ class _HashesBody(msgspec.Struct):
 
 
 def read_services(body: bytes) -> Mapping[str, Any]:
-    """Read a discovery document: service names, which are told apart by case, and their values. Raises BodyError."""
+    """Parse a discovery document. Service names are case-sensitive. Raises BodyError."""
     return read_json(body, dict[str, Any], whole=True)
 
 
 def read_versions(body: bytes) -> VersionsAnswer:
-    """Read a list of versions. Raises BodyError; a text that is no version is kept in `invalid`."""
-    answer = read_json(body, _VersionsBody)
-    _limit(len(answer.versions), MAX_VERSIONS, "versions")
+    """Parse a version list, collecting bad versions in `invalid`. Raises BodyError."""
+    response = read_json(body, _VersionsBody)
+    _limit(len(response.versions), MAX_VERSIONS, "versions")
     versions: dict[Version, None] = {}
     platforms: dict[Version, frozenset[Platform]] = {}
     invalid: list[str] = []
-    for entry in answer.versions:
+    for entry in response.versions:
         try:
             version = Version.parse(entry.version)
         except InvalidVersionError:
             invalid.append(entry.version)
             continue
         versions[version] = None
-        if named := _platforms(entry.platforms):
-            platforms[version] = platforms.get(version, frozenset()) | named
+        if version_platforms := _platforms(entry.platforms):
+            platforms[version] = platforms.get(version, frozenset()) | version_platforms
     return VersionsAnswer(
         versions=tuple(versions),
         platforms=platforms,
         invalid=tuple(invalid),
-        warnings=tuple(warning for warning in answer.warnings if warning),
+        warnings=tuple(warning for warning in response.warnings if warning),
     )
 
 
 def _platforms(value: Any) -> frozenset[Platform]:
-    """The platforms of a release; none where the list says none, says it wrongly, or names more than MAX_PLATFORMS."""
+    """Return a version's platforms, or an empty set if they are missing, malformed or too many."""
     try:
         entries = msgspec.convert(value, list[_PlatformBody] | None)
     except msgspec.ValidationError:
         return frozenset()
     if entries is None or len(entries) > MAX_PLATFORMS:
         return frozenset()
-    named = {Platform(entry.os, entry.arch) for entry in entries if _is_word(entry.os) and _is_word(entry.arch)}
-    return frozenset(named)
+    platforms = {Platform(entry.os, entry.arch) for entry in entries if _is_word(entry.os) and _is_word(entry.arch)}
+    return frozenset(platforms)
 
 
 def _is_word(text: str) -> bool:
@@ -195,29 +192,29 @@ def _is_word(text: str) -> bool:
 
 
 def read_package_metadata(body: bytes) -> MetadataAnswer:
-    """Read the metadata of one package. Raises BodyError when a client could not read it for any platform at all."""
-    answer = read_json(body, _MetadataBody)
-    keys = tuple(_armors(answer.signing_keys.gpg_public_keys))
+    """Parse package metadata. Raises BodyError if Terraform and OpenTofu could not parse it."""
+    response = read_json(body, _MetadataBody)
+    keys = tuple(_armors(response.signing_keys.gpg_public_keys))
     texts = (
-        answer.os,
-        answer.arch,
-        answer.filename,
-        answer.download_url,
-        answer.shasum,
-        answer.shasums_url,
-        answer.shasums_signature_url,
-        *answer.protocols,
+        response.os,
+        response.arch,
+        response.filename,
+        response.download_url,
+        response.shasum,
+        response.shasums_url,
+        response.shasums_signature_url,
+        *response.protocols,
     )
     _limit(max(map(len, texts)), MAX_TEXT, "characters in one text")
     return MetadataAnswer(
-        protocols=tuple(answer.protocols),
-        os=answer.os,
-        arch=answer.arch,
-        filename=answer.filename,
-        download_url=answer.download_url,
-        shasum=answer.shasum,
-        shasums_url=answer.shasums_url,
-        shasums_signature_url=answer.shasums_signature_url,
+        protocols=tuple(response.protocols),
+        os=response.os,
+        arch=response.arch,
+        filename=response.filename,
+        download_url=response.download_url,
+        shasum=response.shasum,
+        shasums_url=response.shasums_url,
+        shasums_signature_url=response.shasums_signature_url,
         keys=keys[:MAX_KEYS],
         surplus_keys=max(0, len(keys) - MAX_KEYS),
         packages=_read_packages(body),
@@ -240,15 +237,15 @@ def _read_packages(body: bytes) -> UnsignedPackages:
     except BodyError as error:
         return UnsignedPackages(flaw=str(error))
     claims: list[PackageClaim] = []
-    flaws: list[str] = []
+    errors: list[str] = []
     for key, entry in entries.items():
         hashes, malformed = _hashes(entry.hashes)
-        flaws += [f"has a hash without a scheme in “packages”: “{_short(text)}”" for text in malformed]
+        errors += [f"has a hash without a scheme in “packages”: “{_short(text)}”" for text in malformed]
         try:
             claims.append(PackageClaim(platform=Platform.parse(key), hashes=hashes, size=entry.package_size))
         except InvalidPlatformError:
-            flaws.append(f"names a platform in “packages” that is none: “{_short(key)}”")
-    return UnsignedPackages(claims=tuple(claims), flaw=flaws[0] if flaws else "")
+            errors.append(f"names a platform in “packages” that is none: “{_short(key)}”")
+    return UnsignedPackages(claims=tuple(claims), flaw=errors[0] if errors else "")
 
 
 def _read_extra(body: bytes) -> ExtraHashes:
@@ -278,7 +275,7 @@ def _by_zh(entries: Mapping[str, list[str]]) -> ExtraHashes:
 
 
 def _hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
-    """The hashes, each once, and the texts that are none."""
+    """Return the unique valid hashes and the malformed strings."""
     hashes: dict[Hash, None] = {}
     malformed: list[str] = []
     for text in texts:

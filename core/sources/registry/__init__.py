@@ -1,1 +1,1 @@
-"""The origin registry: discovery, metadata, lists of checksums, signatures and packages."""
+"""The origin registry source: discovery, metadata, checksums, signatures and packages."""

@@ -1,8 +1,8 @@
-"""What a client would conclude about a package of an origin registry, check by check in the client's own order.
+"""Predict whether Terraform or OpenTofu would reject a registry package.
 
-The first check that fails ends it. They come in this order: the answer itself, the `packages` object (OpenTofu only),
-the line for the package in SHA256SUMS, the archive's bytes, the signature. At last the list is read, which a bad line
-can crash.
+The checks run in the same order as in `init` and stop at the first failure: the metadata, the `packages` object
+(OpenTofu only), the SHA256SUMS entry, the archive's checksum, the signature, and finally parsing all of SHA256SUMS,
+which can crash.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from lockwarden.core.values.signing_keys import ConclusionKind
 
 
 def client_refusal(answer: PlatformAnswer, listed: SignedSums, settings: ClientSettings, *, zh: Hash, size: int) -> str:
-    """Why the client of `settings` would refuse the package with these bytes, or the empty string.
+    """Return why `init` would reject this package, or an empty string.
 
-    An empty answer says nothing about the package's content, and nothing about what a lock file may object to.
+    This does not check the archive's content or compare it with the lock file.
     """
     return next(_refusals(answer, listed, settings, zh, size), "")
 
 
 def answer_refusal(answer: PlatformAnswer, settings: ClientSettings) -> str:
-    """Why the client would not go on to the package after reading the answer, or the empty string."""
+    """Return why `init` would stop before downloading the package, or an empty string."""
     return next(_of_answer(answer, settings), "")
 
 
@@ -48,8 +48,8 @@ def _refusals(
 
 def _of_answer(answer: PlatformAnswer, settings: ClientSettings) -> Iterator[str]:
     metadata = answer.metadata
-    if refusal := answer.protocol_refusal:
-        yield refusal
+    if rejection := answer.protocol_refusal:
+        yield rejection
     if answer.other_target:
         yield f"the registry answers with a package for {answer.other_target} instead of {answer.platform}"
     if not answer.digest:

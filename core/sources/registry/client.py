@@ -1,7 +1,7 @@
-"""The requests to origin registries: discovery, versions, metadata, documents, packages; every refusal a typed error.
+"""HTTP requests to origin registries.
 
-Credentials are those of the address's host. They go with discovery, versions and metadata, and with nothing else. That
-holds where the host's discovery document, or the operator's configuration, puts the registry on another host.
+The token for the provider address's host is sent only with discovery, version and metadata requests. This also applies
+when discovery or a `host` block puts the registry on another host.
 """
 
 from __future__ import annotations
@@ -48,12 +48,11 @@ from lockwarden.core.values.versions import Version
 
 DISCOVERY_LIMIT: Final = 1024 * 1024
 VERSIONS_LIMIT: Final = 8 * 1024 * 1024
-"""Bytes of a list of versions; the largest known one has one MiB."""
+"""In bytes. The largest known version list is 1 MiB."""
 METADATA_LIMIT: Final = 2 * 1024 * 1024
-"""Bytes of each kind of JSON answer."""
 VERSION_HEADER: Final = "X-Terraform-Version"
 CLIENT_VERSIONS: Final = MappingProxyType({Client.OPENTOFU: "1.12.6", Client.TERRAFORM: "1.11.4"})
-"""The versions whose behaviour is followed; registries may answer older ones differently."""
+"""The versions that Lockwarden emulates. Registries may respond differently to older ones."""
 
 _OK: Final = 200
 _NOT_FOUND: Final = 404
@@ -63,29 +62,29 @@ _ASK: Final = "ask who runs the registry, or the provider's author"
 _JSON: Final = frozenset({"application/json"})
 _ANYTHING: Final = "x"
 _UNESCAPED: Final = "$&+,:;=@"
-"""What Go leaves as it is in a path, beside letters, digits and -._~"""
+"""Characters that Go does not escape in a path, in addition to letters, digits and `-._~`."""
 
 
 class _Services(Struct, frozen=True, kw_only=True):
-    """A host's services, and the URL that theirs are relative to."""
+    """A host's services and the base URL for resolving them."""
 
     services: Mapping[str, Any]
     base: str
     said: str = ""
-    """By the host, where it has no such document."""
+    """The server's error message, if it has no discovery document."""
 
 
 class _Base(Struct, frozen=True, kw_only=True):
-    """Where a host has its provider registry."""
+    """The location of a host's provider registry."""
 
     folder: str
-    """The URL that everything it gives out begins with, up to the last slash."""
+    """The base URL up to its last slash."""
     hosts: frozenset[str]
-    """The URL's own, in comparison form."""
+    """The URL's normalised host."""
 
 
 class RegistryClient:
-    """Asks origin registries. One for an audit: what a host's discovery document says is asked once."""
+    """Queries origin registries for one audit, running discovery once per host."""
 
     def __init__(
         self,
@@ -96,10 +95,7 @@ class RegistryClient:
         services: Mapping[str, Mapping[str, str | None]],
         probes: Probes | None = None,
     ) -> None:
-        """`services` gives the services of hosts (in comparison form) that are not asked for them.
-
-        The sources of one audit share `probes`, so that no host is probed twice.
-        """
+        """`services` overrides discovery for normalised hosts. Share `probes` so that each host is probed only once."""
         self._http = http
         self._probes = probes or Probes(http)
         self._store = store
@@ -107,10 +103,9 @@ class RegistryClient:
         self._known_services = services
         self._services: Once[Hostname, _Services] = Once()
         self._bases: dict[Hostname, _Base] = {}
-        """Where the provider registry of each host is that has one."""
 
     async def versions(self, address: ProviderAddress) -> VersionsAnswer:
-        """The provider's releases. Raises NotThereError when the registry does not know the provider, or is none."""
+        """List a provider's versions. Raises NotThereError if the provider or the registry does not exist."""
         document = await self._ask(address, (address.namespace, address.type, "versions"), Stage.VERSIONS)
         if document.status == _NOT_FOUND:
             raise NotThereError(
@@ -127,7 +122,7 @@ class RegistryClient:
             raise _malformed(f"the list of versions of {address}", error, Stage.VERSIONS) from error
 
     async def metadata(self, address: ProviderAddress, version: Version, platform: Platform) -> PlatformAnswer:
-        """What the registry says of one package. Raises NotThereError when it has none for the platform."""
+        """Fetch a package's metadata. Raises NotThereError if the platform has no package."""
         path = (address.namespace, address.type, str(version), "download", platform.os, platform.arch)
         document = await self._ask(address, path, Stage.METADATA)
         if document.status == _NOT_FOUND:
@@ -153,7 +148,7 @@ class RegistryClient:
         )
 
     async def document(self, url: str, *, stage: Stage, limit: int) -> bytes:
-        """The bytes of a list of checksums or of a signature, which are fetched without credentials."""
+        """Fetch a checksums or signature file, without credentials."""
         document = await self._http.get_document(url, stage=stage, limit=limit)
         if document.status != _OK:
             raise _status(document, stage)
@@ -162,14 +157,14 @@ class RegistryClient:
     async def package(
         self, address: ProviderAddress, answer: PlatformAnswer, *, promised: bool, on_bytes: Callable[[int], None]
     ) -> PackageEvidence:
-        """The package of an answer, hashed. Where a signed list has `promised` its digest, what the store knows of it
-        will do: the clients install bytes with this digest or none.
+        """Download and hash a package.
 
-        What the registry gave for another platform or release says nothing of this one, though their bytes be equal.
+        If an accepted checksums file has `promised` the digest, a cached result is enough, because Terraform installs
+        those bytes or nothing. The cache is scoped to this release and platform, even for identical bytes.
         """
         url = answer.resolved(answer.metadata.download_url, stage=Stage.PACKAGE)
-        place = f"registry {host_of(readable(answer.url))}"
-        store = self._store.of_giver(f"{place} as {address} {answer.version} for {answer.platform}")
+        registry = f"registry {host_of(readable(answer.url))}"
+        store = self._store.of_giver(f"{registry} as {address} {answer.version} for {answer.platform}")
         claim = answer.metadata.packages.claim(answer.platform)
         size = claim.size if claim is not None and claim.size > 0 else None
         work = PackageWork(url=url, zh=zh_of_digest(bytes.fromhex(answer.digest)), size=size)
@@ -187,20 +182,19 @@ class RegistryClient:
         )
 
     async def _base(self, address: ProviderAddress) -> _Base:
-        """Where the provider registry of the address's host is."""
         host = address.hostname
         if (base := self._bases.get(host)) is None:
             url = readable(await self._find_base(host, address))
-            folder = str(joined(url, _ANYTHING)).removesuffix(_ANYTHING)
-            self._bases[host] = base = _Base(folder=folder, hosts=frozenset({host_of(url)}))
+            url_prefix = str(joined(url, _ANYTHING)).removesuffix(_ANYTHING)
+            self._bases[host] = base = _Base(folder=url_prefix, hosts=frozenset({host_of(url)}))
         return base
 
     async def _find_base(self, host: Hostname, address: ProviderAddress) -> str:
-        if (known := self._known_services.get(host.ascii)) is not None:
-            return configured_service(known, host)
-        found = await self._services.get(host, lambda: self._discover(host))
+        if (configured := self._known_services.get(host.ascii)) is not None:
+            return configured_service(configured, host)
+        discovered = await self._services.get(host, lambda: self._discover(host))
         try:
-            return providers_service(found.services, base=found.base, host=host, said=found.said)
+            return providers_service(discovered.services, base=discovered.base, host=host, said=discovered.said)
         except NotThereError as error:
             mirror = await self._probes.mirror_at(host, address)
             if not mirror:
@@ -253,14 +247,13 @@ class RegistryClient:
 
 
 def _said(document: HttpDocument) -> str:
-    """The status, and what the server says of it."""
     from lockwarden.core.http.busy_servers import phrase
 
     return f"{document.status} {phrase(document.status)}".rstrip() + quoted(document.said)
 
 
 def _status(document: HttpDocument, stage: Stage) -> SourceError:
-    # What is asked again and again was asked already; any other answer stays as it is until somebody changes it.
+    # Transient statuses have already been retried, so the hint does not suggest trying again.
     return NoAnswerError(
         f"{redacted(document.url)} answered {_said(document)}",
         stage=stage,

@@ -1,7 +1,7 @@
-"""Gets the lists of checksums of one release and has their signatures judged, each document once.
+"""Fetch a release's checksums files and verify their signatures.
 
-Several answers of a registry usually point at the same two documents; then they share one fetch and one judgement.
-Where only the URLs differ (those that are signed for one request do), the same bytes are still judged once.
+Platforms usually share the same two files, so each URL is fetched once. Identical content is verified once even if the
+URLs differ, as presigned URLs do.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ from lockwarden.core.values.urls import redacted
 from lockwarden.core.values.versions import Version
 
 MAX_SIGNATURE: Final = 64 * 1024
-"""Bytes of a signature file. One signature has some hundred."""
+"""One signature takes a few hundred bytes."""
 
 
 class DocumentReader:
-    """The lists of checksums of one release."""
+    """Fetches and verifies the checksums files of one release."""
 
     def __init__(
         self,
@@ -52,7 +52,7 @@ class DocumentReader:
         self._lists: Once[tuple[str, str, tuple[str, ...]], SignedSums | SourceError] = Once()
 
     async def read(self, answer: PlatformAnswer) -> SignedSums | SourceError:
-        """The list of checksums that an answer names, judged by the keys that it offers; or why there is none."""
+        """Fetch the response's checksums and verify them with its keys. Errors are returned, not raised."""
         try:
             sums = answer.resolved(answer.metadata.shasums_url, stage=Stage.SUMS)
             signature = answer.resolved(answer.metadata.shasums_signature_url, stage=Stage.SIGNATURE)
@@ -62,7 +62,7 @@ class DocumentReader:
         return await self._lists.get(key, lambda: self._read(*key))
 
     async def _read(self, sums_url: str, signature_url: str, keys: tuple[str, ...]) -> SignedSums | SourceError:
-        # gpg reads the key while the documents come.
+        # Let gpg load the keys while the files download.
         sums, signature, _ = await asyncio.gather(
             self._body(sums_url, Stage.SUMS, MAX_BYTES),
             self._body(signature_url, Stage.SIGNATURE, MAX_SIGNATURE),

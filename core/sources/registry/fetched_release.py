@@ -1,7 +1,4 @@
-"""All that is known of one release at its origin registry, and the answer that follows from it.
-
-Everything here is derived from what was fetched so far, so that a answer can be asked for at any time.
-"""
+"""Derive a source result from the data fetched so far for a release. It can be built at any time."""
 
 from __future__ import annotations
 
@@ -55,7 +52,7 @@ _UNLISTED: Final = "its list of checksums could not be checked"
 
 
 class _FromSums(Struct, frozen=True, kw_only=True):
-    """What follows from the lists of checksums alone, which may be long."""
+    """Results that depend only on the checksums files, cached because these can be long."""
 
     conflicts: frozenset[str]
     observations: tuple[tuple[Hash, Observation], ...]
@@ -63,90 +60,104 @@ class _FromSums(Struct, frozen=True, kw_only=True):
 
 
 class FetchedRelease(Struct, kw_only=True):
-    """What was fetched of one release so far. A failure stands where the thing itself would."""
+    """The data fetched for one release. A failed request is stored as its error."""
 
     ref: SourceRef
     address: ProviderAddress
     version: Version
     settings: ClientSettings
     refusal: str = ""
-    """Why the client refuses every package of the provider, before it looks at any."""
+    """Why Terraform rejects the whole provider before it considers any package."""
     announced: frozenset[Platform] | None = None
-    """The platforms that the list of versions names, which the clients ignore; None when it names none."""
+    """The platforms in the version list, if any. Terraform ignores them."""
     answers: dict[Platform, PlatformAnswer | SourceError] = msgspec.field(default_factory=dict)
     lists: dict[Platform, SignedSums | SourceError] = msgspec.field(default_factory=dict)
     downloads: dict[Platform, PackageEvidence | SourceError] = msgspec.field(default_factory=dict)
     checked: dict[Platform, None] = msgspec.field(default_factory=dict)
-    """The platforms that `check` was asked for, once they are done."""
+    """The platforms whose check has finished."""
     problems: list[Problem] = msgspec.field(default_factory=list)
     _from_sums: dict[tuple[int, ...], _FromSums] = msgspec.field(default_factory=dict)
 
     @property
     def first_failure(self) -> SourceError | None:
-        """The first thing that could not be had or used, or None; that a platform has no package is no failure."""
-        answers = (each for each in _in_order(self.answers) if not isinstance(each, NotThereError))
-        return next((each for each in (*answers, *_in_order(self.lists)) if isinstance(each, SourceError)), None)
+        """The first metadata or checksums error. A platform without a package is not a failure."""
+        responses = (result for result in _in_order(self.answers) if not isinstance(result, NotThereError))
+        return next(
+            (result for result in (*responses, *_in_order(self.lists)) if isinstance(result, SourceError)), None
+        )
 
     @property
     def good_answers(self) -> tuple[PlatformAnswer, ...]:
-        """The answers that speak of the release and the platform that was asked for."""
-        return tuple(each for each in _in_order(self.answers) if isinstance(each, PlatformAnswer) and not each.astray)
+        """The responses that match the requested release and platform."""
+        return tuple(
+            response
+            for response in _in_order(self.answers)
+            if isinstance(response, PlatformAnswer) and not response.astray
+        )
 
     @property
     def documents(self) -> tuple[SignedSums, ...]:
-        """The lists of checksums, each once however many answers point at it."""
-        found = [each for each in _in_order(self.lists) if isinstance(each, SignedSums)]
-        return tuple({(each.document.sha256, each.report): each for each in reversed(found)}.values())[::-1]
+        """The unique checksums files."""
+        documents = [checksums for checksums in _in_order(self.lists) if isinstance(checksums, SignedSums)]
+        return tuple(
+            {(checksums.document.sha256, checksums.report): checksums for checksums in reversed(documents)}.values()
+        )[::-1]
 
     @property
     def decisive(self) -> tuple[SignedSums, ...]:
-        """The lists of checksums that say which packages the release has: the signed ones where there are any."""
+        """The checksums files that define the release. Signed files take precedence."""
         return decisive(self.documents)
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """Every platform of the release that the registry names anywhere; None when no list of them is there.
+        """All platforms that the registry mentions for the release, or None if there is no full list.
 
-        A list of checksums tells of all by itself, but where it names one platform: then each may have its own.
+        A checksums file with a single platform is not a full list, because each platform may have its own file.
         """
         lists = self.decisive
-        named = frozenset(claim.platform for answer in self.good_answers for claim in answer.metadata.packages.claims)
-        listed = frozenset[Platform]().union(*(each.platforms for each in lists))
-        known = self.announced or named
-        if not known and not any(len(each.platforms) > 1 for each in lists):
+        claimed = frozenset(
+            claim.platform for response in self.good_answers for claim in response.metadata.packages.claims
+        )
+        listed = frozenset[Platform]().union(*(checksums.platforms for checksums in lists))
+        advertised = self.announced or claimed
+        if not advertised and not any(len(checksums.platforms) > 1 for checksums in lists):
             return None
-        every = known.union(named, listed)
-        return every if len(every) <= MAX_PLATFORMS else known or None
+        all_platforms = advertised.union(claimed, listed)
+        return all_platforms if len(all_platforms) <= MAX_PLATFORMS else advertised or None
 
     @property
     def uncovered(self) -> frozenset[Platform]:
-        """Platforms of the release whose package no list that decides names, and which are not known to be absent."""
+        """Platforms that are in no authoritative checksums file and are not known to be absent."""
         covered: set[Platform] = set()
-        for each in self.decisive:
-            covered |= each.platforms
-        for answer in self.good_answers:
-            covered |= {answer.platform for each in self.decisive if answer.metadata.filename in each.sums.by_name}
+        for checksums in self.decisive:
+            covered |= checksums.platforms
+        for response in self.good_answers:
+            covered |= {
+                response.platform for checksums in self.decisive if response.metadata.filename in checksums.sums.by_name
+            }
         return (self.platforms or frozenset()) - covered - self.absent
 
     @property
     def absent(self) -> frozenset[Platform]:
-        """Platforms that the registry has no package for, and that no list names which could.
+        """Platforms that returned "not found" and have no entry in the checksums.
 
-        A list of checksums for several platforms names all that there are. Where there is none, a platform that the
-        registry itself names elsewhere is not absent for being denied. Whoever may not see a package is told the same.
+        A multi-platform checksums file lists every platform. Without one, a platform that the registry mentions
+        elsewhere is not absent, because "not found" may also mean that access was denied.
         """
-        denied = frozenset(place for place, each in self.answers.items() if isinstance(each, NotThereError))
+        not_found = frozenset(
+            platform for platform, response in self.answers.items() if isinstance(response, NotThereError)
+        )
         lists = self.decisive
-        listed = frozenset[Platform]().union(*(each.platforms for each in lists))
-        if any(len(each.platforms) > 1 for each in lists):
-            return denied - listed
-        return denied - listed - (self.platforms or frozenset())
+        listed = frozenset[Platform]().union(*(checksums.platforms for checksums in lists))
+        if any(len(checksums.platforms) > 1 for checksums in lists):
+            return not_found - listed
+        return not_found - listed - (self.platforms or frozenset())
 
     @property
     def open(self) -> frozenset[Platform]:
-        """Platforms that are not covered and whose own document may still lead to another list of checksums.
+        """Uncovered platforms whose metadata might still point to another checksums file.
 
-        One that answered and led to a list has said its word: what it claims beside that is in no list.
+        Once a platform's file has been read, its other claims are known to be unlisted.
         """
         return frozenset(
             platform for platform in self.uncovered if not isinstance(self.lists.get(platform), SignedSums)
@@ -154,35 +165,40 @@ class FetchedRelease(Struct, kw_only=True):
 
     @property
     def complete(self) -> bool:
-        """Whether what the lists that decide do not name is no package of the release.
+        """Whether the authoritative checksums cover every package of the release.
 
-        Unsigned claims never make it so: what they name has to be asked, and one platform alone tells nothing.
+        Unsigned claims never establish this: their platforms must be queried, and a single platform proves nothing.
         """
-        told = self.announced is not None or any(len(each.platforms) > 1 for each in self.decisive)
+        has_platform_list = self.announced is not None or any(
+            len(checksums.platforms) > 1 for checksums in self.decisive
+        )
         return (
-            told and bool(self.platforms) and not self.open and not any(document.refused for document in self.documents)
+            has_platform_list
+            and bool(self.platforms)
+            and not self.open
+            and not any(document.refused for document in self.documents)
         )
 
     @property
     def reports(self) -> RegistryReports:
-        """What the registry reports beside the lists of checksums."""
+        """The unsigned hashes in the registry's responses."""
         return RegistryReports(
             answers=self.good_answers,
             lists=self.decisive,
             complete=self.complete,
-            refused={answer.platform: self._why_unused(answer.platform) for answer in self.good_answers},
+            refused={response.platform: self._why_unused(response.platform) for response in self.good_answers},
             source=self.ref.id,
         )
 
     def _why_unused(self, platform: Platform) -> str:
-        listed = self.lists.get(platform)
-        if isinstance(listed, SignedSums):
-            return f"{listed.document.name} cannot be used: {listed.refused}" if listed.refused else ""
+        checksums = self.lists.get(platform)
+        if isinstance(checksums, SignedSums):
+            return f"{checksums.document.name} cannot be used: {checksums.refused}" if checksums.refused else ""
         return _UNLISTED
 
     @property
     def _sums(self) -> _FromSums:
-        """What follows from the lists that are there; derived anew only when another one came."""
+        """The analysis of the checksums files, recomputed only when one is added."""
         documents, source = self.documents, self.ref.id
         key = tuple(id(document) for document in documents)
         if key not in self._from_sums:
@@ -195,10 +211,10 @@ class FetchedRelease(Struct, kw_only=True):
                     *left_out_signers(documents, source=source),
                     *(
                         problem
-                        for listed in documents
+                        for checksums in documents
                         for problem in (
-                            *signature_problems(listed, source=source),
-                            *sums_problems(listed, conflicts=conflicts, source=source),
+                            *signature_problems(checksums, source=source),
+                            *sums_problems(checksums, conflicts=conflicts, source=source),
                         )
                     ),
                     *unsigned_problems(documents, source=source),
@@ -207,50 +223,55 @@ class FetchedRelease(Struct, kw_only=True):
         return self._from_sums[key]
 
     def _received(self, platform: Platform) -> ReceivedPackage | None:
-        """A package that was downloaded, with the documents that speak of it."""
-        answer, listed, here = self.answers.get(platform), self.lists.get(platform), self.downloads.get(platform)
+        """Combine a hashed package with its metadata and checksums."""
+        response, checksums, evidence = (
+            self.answers.get(platform),
+            self.lists.get(platform),
+            self.downloads.get(platform),
+        )
         if not (
-            isinstance(answer, PlatformAnswer) and isinstance(listed, SignedSums) and isinstance(here, PackageEvidence)
+            isinstance(response, PlatformAnswer)
+            and isinstance(checksums, SignedSums)
+            and isinstance(evidence, PackageEvidence)
         ):
             return None
-        error = here.package.archive_error
+        error = evidence.package.archive_error
         return ReceivedPackage(
-            answer=answer,
-            listed=listed,
+            answer=response,
+            listed=checksums,
             conflicts=self._sums.conflicts,
-            beyond="" if self._decided(here.package.zh) else UNSIGNED_BESIDE_SIGNED,
+            beyond="" if self._decided(evidence.package.zh) else UNSIGNED_BESIDE_SIGNED,
             settings=self.settings,
             source=self.ref.id,
-            location=here.location,
-            zh=here.package.zh,
-            size=here.package.size,
-            facts=here.package.facts,
+            location=evidence.location,
+            zh=evidence.package.zh,
+            size=evidence.package.size,
+            facts=evidence.package.facts,
             flaw="" if error is None else error.message,
-            computed_on=here.package.computed_on,
+            computed_on=evidence.package.computed_on,
         )
 
     def _decided(self, zh: Hash) -> bool:
-        """Whether one of the lists that decide has the archive, or none decides."""
+        """Check that an authoritative checksums file lists `zh`, or that there is no such file."""
         lists = self.decisive
-        return not lists or any(zh in each.hashes for each in lists)
+        return not lists or any(zh in checksums.hashes for checksums in lists)
 
     def package_facts(self, platform: Platform) -> PackageFacts:
-        """What is known of the package of a platform that was checked."""
+        """Return the result for a checked platform."""
         received = self._received(platform)
-        facts = self._failed(platform) if received is None else received.package_facts
-        return replace(facts, client_refusal=self.refusal) if self.refusal else facts
+        package = self._failed(platform) if received is None else received.package_facts
+        return replace(package, client_refusal=self.refusal) if self.refusal else package
 
     def denied(self, platforms: Iterable[Platform]) -> tuple[PackageFacts, ...]:
-        """The packages of these platforms of which the registry says that it has none."""
+        """Return results for those `platforms` that the registry reported as not found."""
         return tuple(
             self._failed(platform) for platform in platforms if isinstance(self.answers.get(platform), NotThereError)
         )
 
     def source_answer(self) -> SourceAnswer:
-        """The answer as far as things are known."""
         checked = sorted(self.checked, key=by_popularity)
         received = [package for platform in checked if (package := self._received(platform))]
-        listed = zh_list(self.documents, complete=self.complete)
+        hash_list = zh_list(self.documents, complete=self.complete)
         return SourceAnswer(
             source=self.ref,
             outcome=Outcome.ANSWERED,
@@ -258,7 +279,7 @@ class FetchedRelease(Struct, kw_only=True):
             packages=tuple(self.package_facts(platform) for platform in checked),
             platforms=self.platforms,
             absent=self.absent,
-            lists=() if listed is None else (listed,),
+            lists=() if hash_list is None else (hash_list,),
             signatures=self._signatures(),
             keys=self._keys(),
             problems=self._unique((*self.problems, *self._problems(received))),
@@ -271,29 +292,29 @@ class FetchedRelease(Struct, kw_only=True):
             yield from package.observations()
 
     def _failed(self, platform: Platform) -> PackageFacts:
-        """What is known of a package that could not be had: the first thing that went wrong on the way to it."""
-        answer = self.answers[platform]
-        if isinstance(answer, PlatformAnswer) and (refusal := answer_refusal(answer, self.settings)):
+        """Describe an unavailable package by the first step that failed."""
+        response = self.answers[platform]
+        if isinstance(response, PlatformAnswer) and (rejection := answer_refusal(response, self.settings)):
             return PackageFacts(
                 platform=platform,
                 outcome=Outcome.NO_ANSWER,
-                client_refusal=refusal,
-                detail=refusal,
+                client_refusal=rejection,
+                detail=rejection,
                 cause=self._identify_unusable(platform),
             )
-        if isinstance(answer, PlatformAnswer) and (other := answer.other_release or answer.other_file):
+        if isinstance(response, PlatformAnswer) and (other := response.other_release or response.other_file):
             detail = f"the registry answers with a file of {other[:80]}"
             return PackageFacts(
                 platform=platform, outcome=Outcome.NO_ANSWER, detail=detail, cause=self._identify_unusable(platform)
             )
-        steps = (answer, self.lists.get(platform), self.downloads.get(platform))
+        steps = (response, self.lists.get(platform), self.downloads.get(platform))
         error = next(step for step in steps if isinstance(step, SourceError))
-        refused = isinstance(error, BadAnswerError) and error.code not in OWN_REFUSALS
-        absent = isinstance(answer, NotThereError)
+        is_rejected = isinstance(error, BadAnswerError) and error.code not in OWN_REFUSALS
+        absent = isinstance(response, NotThereError)
         return PackageFacts(
             platform=platform,
             outcome=Outcome.NOT_THERE if absent else Outcome.NO_ANSWER,
-            client_refusal=error.message if refused else "",
+            client_refusal=error.message if is_rejected else "",
             detail=error.message,
             cause=self._identify(error, platform),
             hint=error.hint,
@@ -315,7 +336,7 @@ class FetchedRelease(Struct, kw_only=True):
 
     def _keys(self) -> tuple[KeySeen, ...]:
         keys = (
-            key for document in self.documents for judgement in document.report.judgements for key in judgement.keys
+            key for document in self.documents for evaluation in document.report.judgements for key in evaluation.keys
         )
         return select_current_copies(keys)
 
@@ -323,17 +344,17 @@ class FetchedRelease(Struct, kw_only=True):
         yield from self._sums.problems
         yield from self.reports.problems()
         for platform in sorted(self.answers, key=by_popularity):
-            answer = self.answers[platform]
-            if isinstance(answer, PlatformAnswer):
-                for problem in answer_problems(answer, self.settings, source=self.ref.id):
+            response = self.answers[platform]
+            if isinstance(response, PlatformAnswer):
+                for problem in answer_problems(response, self.settings, source=self.ref.id):
                     unusable = problem.code in {ProblemCode.PROTOCOL_UNSUPPORTED, ProblemCode.ANSWER_FOR_OTHER_RELEASE}
                     yield replace(problem, cause=self._identify_unusable(platform)) if unusable else problem
-            elif isinstance(answer, NotThereError) and platform in (self.platforms or frozenset()):
-                yield self._named_in_vain(platform, answer)
-        answers = {
-            platform: answer for platform, answer in self.answers.items() if not isinstance(answer, NotThereError)
+            elif isinstance(response, NotThereError) and platform in (self.platforms or frozenset()):
+                yield self._named_in_vain(platform, response)
+        responses = {
+            platform: response for platform, response in self.answers.items() if not isinstance(response, NotThereError)
         }
-        for results in (answers, self.lists, self.downloads):
+        for results in (responses, self.lists, self.downloads):
             for platform in sorted(results, key=by_popularity):
                 if isinstance(result := results[platform], SourceError):
                     yield problem_of(result, self._identify(result, platform))
@@ -341,15 +362,19 @@ class FetchedRelease(Struct, kw_only=True):
             yield from package.problems()
 
     def _named_in_vain(self, platform: Platform, answer: NotThereError) -> Problem:
-        listed = next((each.document.name for each in self.decisive if platform in each.platforms), "")
-        namer = f"{listed} names the {platform} package of {self.version}, but the registry says that it has none"
-        versions = (
+        sums_name = next(
+            (checksums.document.name for checksums in self.decisive if platform in checksums.platforms), ""
+        )
+        sums_message = (
+            f"{sums_name} names the {platform} package of {self.version}, but the registry says that it has none"
+        )
+        versions_message = (
             f"the registry's list of versions names {platform} for {self.version}, but there is no package for it"
         )
         return Problem(
             code=ProblemCode.PLATFORM_MISSING,
             severity=Severity.WARNING,
-            message=namer if listed else versions,
+            message=sums_message if sums_name else versions_message,
             hint=answer.hint or "ask who runs the registry",
             source=self.ref.id,
         )
@@ -362,12 +387,11 @@ class FetchedRelease(Struct, kw_only=True):
 
 
 def _in_order(known: Mapping[Platform, _T]) -> tuple[_T, ...]:
-    """What is known of each platform, likeliest first, whichever came first."""
     return tuple(known[platform] for platform in sorted(known, key=by_popularity))
 
 
 def problem_of(error: SourceError, cause: Cause) -> Problem:
-    """A failed request as a problem: a warning, since it says nothing about the lock file."""
+    """Report a failed request. It is only a warning, because it is no evidence against the lock file."""
     return Problem(
         code=error.code or ProblemCode.NO_ANSWER,
         severity=Severity.WARNING,

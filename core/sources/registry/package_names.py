@@ -1,9 +1,8 @@
-"""File names of a release: which are packages, and of which platform; which belong to it; which to another release.
+"""Classify the file names in a release.
 
-The names are those that release tools write and registries demand: `terraform-provider-TYPE_VERSION_OS_ARCH.zip`, also
-with a `v` before the version. The clients look at no name but the one that the registry's answer gives them. A list of
-another release, signed by the same author, would pass for this one's. So what a name says is held against the release.
-A name that does not have this form says nothing about the release.
+Packages are named `terraform-provider-TYPE_VERSION_OS_ARCH.zip`, optionally with a `v` before the version. Terraform
+only looks up the name that the registry supplies, so it would accept the same publisher's signed checksums for another
+release. Lockwarden therefore compares the names with the requested release. Names in other formats are inconclusive.
 """
 
 from __future__ import annotations
@@ -29,7 +28,7 @@ _QUERY: Final = re.compile(r"[?#].*", re.DOTALL)
 
 
 class FileKind(StrEnum):
-    """What a file in a list of checksums is to the release that the list is of."""
+    """How a file in SHA256SUMS relates to the requested release."""
 
     PACKAGE = "package"
     COMPANION = "other file of the release"
@@ -39,51 +38,48 @@ class FileKind(StrEnum):
 
 
 class Spelling(StrEnum):
-    """How a name writes the release."""
+    """How a file name represents the provider type and version."""
 
     USUAL = "as release tools write it"
     OTHER = "in another way"
-    """Capitals in the type, or `.` for the `+` of the version, as forges write it."""
+    """An upper-case type, or `.` in place of the version's `+` as on code hosting sites."""
     AMBIGUOUS = "as another version might be written, too"
-    """`1.2.3-rc.1` is a version, and what forges make of `1.2.3-rc+1`."""
+    """`1.2.3-rc.1` is a valid version, but also what hosting sites turn `1.2.3-rc+1` into."""
 
 
 class FileLabel(Struct, frozen=True, kw_only=True):
-    """What a file name says: its kind, and the platform of a package of this release."""
+    """A file name's classification. `platform` is set only for a package of this release."""
 
     kind: FileKind
     platform: Platform | None = None
     spelling: Spelling = Spelling.USUAL
     release: str = ""
-    """The provider type and the version that the name says when they are not those of this release."""
+    """The provider type and version in the name, if they differ from the requested release."""
 
 
 _SAYS_NOTHING: Final = FileLabel(kind=FileKind.OTHER)
 
 
 def label_of(file_name: str, *, type_name: str, version: Version) -> FileLabel:
-    """What `file_name`, or the end of a path or URL, is to this version of the provider `type_name`.
-
-    A name is a claim, not a proof.
-    """
+    """Classify a file name, or the last segment of a path or URL. A name does not prove what a file contains."""
     name = _PLACE.split(_QUERY.sub("", file_name))[-1]
     zipped = name[-len(_SUFFIX) :].lower() == _SUFFIX
     match = _FORM.fullmatch(name[: -len(_SUFFIX)] if zipped else name)
     if match is None:
         return _SAYS_NOTHING
-    written, rest = match["version"], match["rest"] or ""
-    spelling = _spelling(written, version)
-    if spelling is None and not zipped and not rest:
-        # Behind the version of what is no package a name may end: `…_1.2.3.sbom.json`.
-        spelling = Spelling.USUAL if written.startswith(f"{version}.") else None
-    if spelling is None or _normal(match["type"]) != type_name:
+    raw_version, rest = match["version"], match["rest"] or ""
+    style = _spelling(raw_version, version)
+    if style is None and not zipped and not rest:
+        # Other files may have an extension right after the version: `…_1.2.3.sbom.json`.
+        style = Spelling.USUAL if raw_version.startswith(f"{version}.") else None
+    if style is None or _normal(match["type"]) != type_name:
         kind = FileKind.FOREIGN_PACKAGE if zipped else FileKind.FOREIGN
-        return FileLabel(kind=kind, release=f"{match['type']} {written}")
+        return FileLabel(kind=kind, release=f"{match['type']} {raw_version}")
     if not zipped:
         return FileLabel(kind=FileKind.COMPANION)
-    if spelling is Spelling.USUAL and not name.startswith(f"{_PREFIX}{type_name}_"):
-        spelling = Spelling.OTHER
-    return FileLabel(kind=FileKind.PACKAGE, platform=_platform_in(rest), spelling=spelling)
+    if style is Spelling.USUAL and not name.startswith(f"{_PREFIX}{type_name}_"):
+        style = Spelling.OTHER
+    return FileLabel(kind=FileKind.PACKAGE, platform=_platform_in(rest), spelling=style)
 
 
 def _normal(type_name: str) -> str:
@@ -91,14 +87,14 @@ def _normal(type_name: str) -> str:
 
 
 def _spelling(written: str, version: Version) -> Spelling | None:
-    """How `written` writes exactly this version; None when it is another one."""
+    """Return the style in which `raw_version` represents `version`, or None if it does not."""
     if written == str(version):
         return Spelling.USUAL
-    read = _version_in(written)
-    if read == version:
+    parsed = _version_in(written)
+    if parsed == version:
         return Spelling.OTHER
     if version.metadata and written in {str(version).replace("+", sign) for sign in (".", "%2B", "%2b")}:
-        return Spelling.OTHER if read is None else Spelling.AMBIGUOUS
+        return Spelling.OTHER if parsed is None else Spelling.AMBIGUOUS
     return None
 
 
@@ -110,7 +106,6 @@ def _version_in(text: str) -> Version | None:
 
 
 def _platform_in(text: str) -> Platform | None:
-    """The platform in `OS_ARCH`, or None when the text is anything else."""
     try:
         platform = Platform.parse(text)
     except InvalidPlatformError:

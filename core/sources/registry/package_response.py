@@ -1,4 +1,4 @@
-"""One answer of an origin registry about one platform's package, and what of it can be told without the package."""
+"""A registry's response for one platform, and the checks that need no download."""
 
 from __future__ import annotations
 
@@ -17,61 +17,66 @@ from lockwarden.core.values.urls import resolved
 from lockwarden.core.values.versions import Version
 
 LOWEST_PROTOCOL: Final = 5
-"""Of the plugin protocols that today's clients speak."""
+"""The oldest plugin protocol that current Terraform and OpenTofu support."""
 HIGHEST_PROTOCOL: Final = 6
 
 _SHA256: Final = re.compile(r"[0-9a-fA-F]{64}")
 
 
 class PlatformAnswer(Struct, frozen=True, kw_only=True):
-    """The metadata of one package, and where it came from."""
+    """Package metadata together with the request that produced it."""
 
     type_name: str
-    """The provider type that was asked for, as version and platform are."""
+    """The type, version and platform are the requested values."""
     version: Version
     platform: Platform
     document: Document
     url: str
-    """The URL that answered in the end, which the answer's own URLs are relative to. May hold secrets."""
+    """The final URL, which is the base for relative URLs. It may contain secrets."""
     metadata: MetadataAnswer
 
     @property
     def other_target(self) -> str:
-        """The platform that the answer is for when that is not the one that was asked for; else empty."""
+        """The response's platform if it differs from the request, or an empty string."""
         target = f"{self.metadata.os}_{self.metadata.arch}"
         return "" if target == str(self.platform) else target
 
     @property
     def other_release(self) -> str:
-        """Type and version that the answer's file name says when they are not what was asked for; else empty."""
+        """The type and version in the file name if they differ from the request, or an empty string."""
         return label_of(self.metadata.filename, type_name=self.type_name, version=self.version).release
 
     @property
     def other_file(self) -> str:
-        """The platform that the answer's file name says when that is a usual one that was not asked for; else empty.
+        """The platform in the file name if it is well known and differs from the request, or an empty string.
 
-        The clients do not look. Other words in that place may be an author's own for what was asked for: `armv6`.
+        Terraform does not check this. An unknown name such as `armv6` may be the publisher's alias for the requested
+        platform.
         """
-        named = label_of(self.metadata.filename, type_name=self.type_name, version=self.version).platform
-        return str(named) if named is not None and named != self.platform and str(named) in POPULARITY else ""
+        file_platform = label_of(self.metadata.filename, type_name=self.type_name, version=self.version).platform
+        return (
+            str(file_platform)
+            if file_platform is not None and file_platform != self.platform and str(file_platform) in POPULARITY
+            else ""
+        )
 
     @property
     def astray(self) -> bool:
-        """Whether it speaks of something else than what was asked for, so that nothing it says or leads to counts."""
+        """Whether the response is for another release or platform. If so, it and its linked files are ignored."""
         return bool(self.other_target or self.other_release or self.other_file)
 
     @property
     def digest(self) -> str:
-        """The SHA-256 digest that the answer promises, in lower case; empty when it promises none."""
+        """The lower-case `shasum`, or an empty string if it is invalid."""
         return self.metadata.shasum.lower() if _SHA256.fullmatch(self.metadata.shasum) else ""
 
     @property
     def usable(self) -> bool:
-        """Whether it promises a package of the release for the platform that was asked for."""
+        """Whether the response matches the request and has a valid digest."""
         return not self.astray and bool(self.digest)
 
     def resolved(self, url: str, *, stage: Stage) -> str:
-        """One of the answer's own URLs made absolute. Raises BadAnswerError for none, and for what is no URL."""
+        """Make a URL from this response absolute. Raises BadAnswerError if it is missing or invalid."""
         if not url:
             raise BadAnswerError(
                 f"the registry's answer for {self.platform} names no URL for the {stage.label}",
@@ -83,14 +88,14 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
 
     @property
     def protocol_refusal(self) -> str:
-        """Why the clients cannot talk to the provider; a sentence's end, empty when they can or nothing is said."""
-        known: list[Version] = []
+        """Why the plugin protocols are unsupported. Empty if one is supported or none is listed."""
+        versions: list[Version] = []
         for text in self.metadata.protocols:
             try:
-                known.append(Version.parse(text))
+                versions.append(Version.parse(text))
             except InvalidVersionError:
                 return f"the registry's answer has an invalid protocol version “{text[:80]}”"
-        if not known or any(LOWEST_PROTOCOL <= version.major <= HIGHEST_PROTOCOL for version in known):
+        if not versions or any(LOWEST_PROTOCOL <= version.major <= HIGHEST_PROTOCOL for version in versions):
             return ""
-        told = ", ".join(f"{version.major}.{version.minor}" for version in known[:8])
-        return f"it speaks provider protocol {told}, and the clients {LOWEST_PROTOCOL} and {HIGHEST_PROTOCOL}"
+        version_names = ", ".join(f"{version.major}.{version.minor}" for version in versions[:8])
+        return f"it speaks provider protocol {version_names}, and the clients {LOWEST_PROTOCOL} and {HIGHEST_PROTOCOL}"

@@ -1,8 +1,7 @@
-"""What the bytes of one package of an origin registry are, and whether they are what the registry promised.
+"""Verify a package against the origin registry's metadata and checksums.
 
-A package counts as the registry's when two digests are its own: that of the registry's answer, and that which the list
-of checksums has for it. The list itself has to be in use. That says who gave the package out, never that it is
-harmless.
+A package is accepted if it matches both the response's `shasum` and its entry in an accepted SHA256SUMS file. This
+establishes where it came from, not that it is safe.
 """
 
 from __future__ import annotations
@@ -31,46 +30,45 @@ from lockwarden.core.values.severity import Severity
 
 
 class ReceivedPackage(Struct, frozen=True, kw_only=True):
-    """One package whose bytes were hashed, now or earlier, with the documents that speak of it."""
+    """A downloaded or cached package with its metadata and checksums."""
 
     answer: PlatformAnswer
     listed: SignedSums
     conflicts: frozenset[str]
-    """Files that the registry gives more than one hash for."""
+    """File names that have more than one checksum."""
     beyond: str = ""
-    """Why the list does not count although it is used: others of the release are signed and lack the package."""
+    """Set if the package is only in an unsigned checksums file although the release has a signed one."""
     settings: ClientSettings
     source: str
     location: str
-    """URL without query and user information."""
+    """The URL without its query and userinfo."""
     zh: Hash
     size: int
     facts: ArchiveFacts | None
-    """None when the bytes are no archive at all."""
+    """None if the package is not an archive."""
     flaw: str = ""
-    """Why the bytes are no archive; a sentence's end."""
     computed_on: datetime | None = None
-    """When its bytes were hashed; None where they were fetched and hashed for this audit."""
+    """When a cached result was computed. None if the package was downloaded during this audit."""
 
     @property
     def names(self) -> frozenset[str]:
-        """The names that the list of checksums may have for the package: those that say so, or else the answer's."""
+        """The file names for this platform in the checksums, falling back to the response's `filename`."""
         return self.listed.names_of.get(self.answer.platform) or frozenset({self.answer.metadata.filename})
 
     @property
     def beside(self) -> bool:
-        """Whether the answer calls it as the list calls another file than the platform's package."""
+        """Whether the response's `filename` is a listed file other than this platform's package."""
         filename = self.answer.metadata.filename
         return filename not in self.names and filename in self.listed.sums.by_name
 
     @property
     def listed_hashes(self) -> frozenset[Hash]:
-        """What the list of checksums has for the package."""
+        """The package's hashes in the checksums file."""
         return frozenset().union(*(self.listed.sums.by_name.get(name, frozenset()) for name in self.names))
 
     @property
     def refused(self) -> str:
-        """Why the package does not count as the registry's; a sentence's end, empty when it does."""
+        """Why the package is not accepted as the registry's, or an empty string."""
         name = self.listed.document.name
         if self.zh.value != self.answer.digest:
             return "its bytes are not what the registry's answer promises"
@@ -88,9 +86,8 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
 
     @property
     def package_facts(self) -> PackageFacts:
-        """The package as the answer shows it."""
-        called = self.listed.sums.by_name.get(self.answer.metadata.filename, frozenset())  # the clients go by that
-        kept = self.zh.value == self.answer.digest and self.zh in self.listed_hashes | called
+        filename_hashes = self.listed.sums.by_name.get(self.answer.metadata.filename, frozenset())  # used by `init`
+        matches = self.zh.value == self.answer.digest and self.zh in self.listed_hashes | filename_hashes
         return PackageFacts(
             platform=self.answer.platform,
             outcome=Outcome.ANSWERED,
@@ -99,22 +96,22 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             zh=self.zh,
             h1_archive=None if self.facts is None else self.facts.h1_archive,
             h1_directory=None if self.facts is None else self.facts.h1_directory,
-            promised=frozenset({self.zh}) if kept else frozenset(),
+            promised=frozenset({self.zh}) if matches else frozenset(),
             client_refusal=self._client_refusal,
             detail=self.refused or self.flaw or ("" if self.facts is None else archive_doubt(self.facts)),
         )
 
     @property
     def _client_refusal(self) -> str:
-        checks = client_refusal(self.answer, self.listed, self.settings, zh=self.zh, size=self.size)
-        if checks:
-            return checks
+        rejection = client_refusal(self.answer, self.listed, self.settings, zh=self.zh, size=self.size)
+        if rejection:
+            return rejection
         if self.facts is None:
             return f"it is no archive: {self.flaw}"
         return archive_refusal(self.facts, self.listed.address.type)
 
     def observations(self) -> Iterator[tuple[Hash, Observation]]:
-        """That each hash was computed here; marked as refused when the package does not count."""
+        """Yield the computed hashes, marked as refused if the package is rejected."""
         return archive_observations(
             self.zh,
             self.facts,
@@ -126,7 +123,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         )
 
     def problems(self) -> Iterator[Problem]:
-        """Where the answer, the list and the bytes contradict each other, and what is odd about the archive."""
+        """Report mismatches between the metadata, checksums and package, and any archive anomalies."""
         for code, severity, message, hint in self._problems():
             yield Problem(code=code, severity=severity, message=message, hint=hint, source=self.source)
         if self.facts is not None:
@@ -138,7 +135,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         platform, name = self.answer.platform, self.listed.document.name
         digest, metadata = self.answer.digest, self.answer.metadata
         listed = sorted(hash_.value for hash_ in self.listed_hashes)
-        stale = "the registry may be stale, or the release was made anew, or somebody changed one of them"
+        mismatch_hint = "the registry may be stale, or the release was made anew, or somebody changed one of them"
         if not listed:
             yield (
                 ProblemCode.PACKAGE_NOT_LISTED,
@@ -157,29 +154,29 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                 "the clients look for exactly this name and refuse the package; ask who runs the registry",
             )
         if listed and digest and digest not in listed:
-            called = f" as “{metadata.filename[:120]}”, a file beside that package" if self.beside else ""
+            file_note = f" as “{metadata.filename[:120]}”, a file beside that package" if self.beside else ""
             yield (
                 ProblemCode.SHASUM_CONTRADICTS_SUMS,
                 Severity.ERROR,
                 (
-                    f"for {platform} the registry's answer promises sha256 {digest}{called} and {name} "
+                    f"for {platform} the registry's answer promises sha256 {digest}{file_note} and {name} "
                     f"{' and '.join(listed)}; the package has {self.zh.value}"
                 ),
                 "the clients take it, since the list has a file of that name; ask who runs the registry"
                 if self.beside
-                else stale,
+                else mismatch_hint,
             )
         if digest and self.zh.value != digest and (not listed or digest in listed):
             yield (
                 ProblemCode.PACKAGE_CONTRADICTS_SHASUM,
                 Severity.ERROR,
                 f"the {platform} package has sha256 {self.zh.value} where the registry promises {digest}",
-                self.flaw or stale,
+                self.flaw or mismatch_hint,
             )
         yield from self._size_problems()
         if self.facts is None:
-            text = f"what {self.source} gives out for {platform} is no package: {self.flaw}"
-            yield (ProblemCode.PACKAGE_NOT_AN_ARCHIVE, Severity.ERROR, text, "look at what the URL gives out")
+            message = f"what {self.source} gives out for {platform} is no package: {self.flaw}"
+            yield (ProblemCode.PACKAGE_NOT_AN_ARCHIVE, Severity.ERROR, message, "look at what the URL gives out")
 
     def _size_problems(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         claim = self.answer.metadata.packages.claim(self.answer.platform)
@@ -193,7 +190,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
 
 
 def answer_problems(answer: PlatformAnswer, settings: ClientSettings, *, source: str) -> Iterator[Problem]:
-    """What is wrong with an answer whether or not the package was downloaded."""
+    """Report the problems in package metadata that need no download."""
     for code, severity, message, hint in _answer_problems(answer, settings):
         yield Problem(code=code, severity=severity, message=message, hint=hint, source=source)
 
@@ -202,43 +199,43 @@ def _answer_problems(
     answer: PlatformAnswer, settings: ClientSettings
 ) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     platform, metadata = answer.platform, answer.metadata
-    ask = "ask who runs the registry"
+    contact_hint = "ask who runs the registry"
     if answer.other_release:
-        text = (
+        message = (
             f"asked for {answer.type_name} {answer.version} for {platform}, the registry answers with "
             f"“{metadata.filename[:120]}”, a file of {answer.other_release[:80]}"
         )
         yield (
             ProblemCode.ANSWER_FOR_OTHER_RELEASE,
             Severity.ERROR,
-            text,
-            f"nothing that this answer leads to counts; {ask}",
+            message,
+            f"nothing that this answer leads to counts; {contact_hint}",
         )
     if answer.other_target:
-        text = f"asked for {platform}, the registry answers with a package for {answer.other_target[:80]}"
-        yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, text, f"the clients refuse it; {ask}")
+        message = f"asked for {platform}, the registry answers with a package for {answer.other_target[:80]}"
+        yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, message, f"the clients refuse it; {contact_hint}")
     elif answer.other_file:
-        text = (
+        message = (
             f"asked for {platform}, the registry answers with “{metadata.filename[:120]}”, the package for "
             f"{answer.other_file}"
         )
-        hint = f"nothing that this answer leads to counts, and the clients take it; {ask}"
-        yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, text, hint)
+        hint = f"nothing that this answer leads to counts, and the clients take it; {contact_hint}"
+        yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, message, hint)
     if not answer.digest:
-        text = f"the registry's answer for {platform} has no SHA-256 digest: “{metadata.shasum[:80]}”"
-        yield (ProblemCode.ANSWER_WITHOUT_DIGEST, Severity.ERROR, text, f"the clients refuse it; {ask}")
-    if refusal := answer.protocol_refusal:
-        text = f"the clients cannot use the {platform} package: {refusal}"
-        yield (ProblemCode.PROTOCOL_UNSUPPORTED, Severity.WARNING, text, "choose a newer version of the provider")
+        message = f"the registry's answer for {platform} has no SHA-256 digest: “{metadata.shasum[:80]}”"
+        yield (ProblemCode.ANSWER_WITHOUT_DIGEST, Severity.ERROR, message, f"the clients refuse it; {contact_hint}")
+    if rejection := answer.protocol_refusal:
+        message = f"the clients cannot use the {platform} package: {rejection}"
+        yield (ProblemCode.PROTOCOL_UNSUPPORTED, Severity.WARNING, message, "choose a newer version of the provider")
     if metadata.surplus_keys:
-        text = f"the registry offers {metadata.surplus_keys} signing keys too many; only the first are looked at"
-        yield (ProblemCode.TOO_MANY_SIGNING_KEYS, Severity.WARNING, text, ask)
+        message = f"the registry offers {metadata.surplus_keys} signing keys too many; only the first are looked at"
+        yield (ProblemCode.TOO_MANY_SIGNING_KEYS, Severity.WARNING, message, contact_hint)
     if settings.client is not Client.OPENTOFU or not metadata.packages.claims:
         return
     claim = metadata.packages.claim(platform)
     if claim is None:
-        text = f"the registry's “packages” lack the platform {platform}"
-        yield (ProblemCode.PACKAGES_INCOMPLETE, Severity.WARNING, text, f"OpenTofu refuses it; {ask}")
+        message = f"the registry's “packages” lack the platform {platform}"
+        yield (ProblemCode.PACKAGES_INCOMPLETE, Severity.WARNING, message, f"OpenTofu refuses it; {contact_hint}")
     elif claim.size <= 0:
-        text = f"the registry's “packages” say that the {platform} package has {claim.size} bytes"
-        yield (ProblemCode.PACKAGE_SIZE_INVALID, Severity.WARNING, text, f"OpenTofu refuses it; {ask}")
+        message = f"the registry's “packages” say that the {platform} package has {claim.size} bytes"
+        yield (ProblemCode.PACKAGE_SIZE_INVALID, Severity.WARNING, message, f"OpenTofu refuses it; {contact_hint}")

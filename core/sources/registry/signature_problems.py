@@ -1,4 +1,4 @@
-"""What a person should know about the signature of a list of checksums, in sentences with a hint each."""
+"""Report problems with the signature of a SHA256SUMS file."""
 
 from __future__ import annotations
 
@@ -13,21 +13,20 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import DOES_NOT_FIT, ConclusionKind, KeyJudgement, SignatureState
 
-"""How sentences call the clients."""
 WEAK_DIGESTS: Final = frozenset({"md5", "sha1", "ripemd160"})
-"""Digests that a signature should not rest on: others can be found that make the same one."""
+"""Digest algorithms with inadequate collision resistance."""
 
 _EXPIRED: Final = frozenset({SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE})
 _SHOWN: Final = 4
 
 
 def signature_problems(listed: SignedSums, *, source: str) -> Iterator[Problem]:
-    """The problems of one document's signature; none for a good one that the client accepts."""
+    """Report a file's signature problems. A valid signature that `init` accepts has none."""
     for code, severity, message, hint in _problems(listed):
         yield Problem(code=code, severity=severity, message=message, hint=hint, source=source)
-    expired = [judgement for judgement in listed.report.judgements if judgement.state in _EXPIRED]
-    for judgement in expired[:_SHOWN]:
-        yield _report_expiry(listed, judgement, source)
+    expired = [evaluation for evaluation in listed.report.judgements if evaluation.state in _EXPIRED]
+    for evaluation in expired[:_SHOWN]:
+        yield _report_expiry(listed, evaluation, source)
 
 
 _Told = tuple[ProblemCode, Severity, str, str]
@@ -37,16 +36,16 @@ def _problems(listed: SignedSums) -> Iterator[_Told]:
     if not listed.report.judgements:
         yield _no_key(listed)
         return
-    weight = Severity.WARNING if listed.signers else Severity.ERROR
+    severity = Severity.WARNING if listed.signers else Severity.ERROR
     by_state: dict[SignatureState, list[KeyJudgement]] = {}
-    for judgement in listed.report.judgements:
-        by_state.setdefault(judgement.state, []).append(judgement)
+    for evaluation in listed.report.judgements:
+        by_state.setdefault(evaluation.state, []).append(evaluation)
     if SignatureState.BAD in by_state:
-        yield _bad(listed, by_state[SignatureState.BAD][0], weight)
-    for judgement in by_state.get(SignatureState.REVOKED, ())[:_SHOWN]:
-        yield _revoked(listed, judgement, weight)
+        yield _bad(listed, by_state[SignatureState.BAD][0], severity)
+    for evaluation in by_state.get(SignatureState.REVOKED, ())[:_SHOWN]:
+        yield _revoked(listed, evaluation, severity)
     if SignatureState.UNDECODABLE_SIGNATURE in by_state:
-        yield _undecodable_signature(listed, by_state[SignatureState.UNDECODABLE_SIGNATURE][0], weight)
+        yield _undecodable_signature(listed, by_state[SignatureState.UNDECODABLE_SIGNATURE][0], severity)
     if SignatureState.UNDECODABLE_KEY in by_state:
         yield _undecodable_keys(listed, by_state[SignatureState.UNDECODABLE_KEY])
     if set(by_state) <= {SignatureState.UNKNOWN_ISSUER, SignatureState.UNDECODABLE_KEY}:
@@ -101,13 +100,13 @@ def _bad(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told
             f"the signature of {name} by {judgement.key_id} is bad: {judgement.detail}",
             "the clients refuse it as well; ask the author to sign the list again",
         )
-    own = next((line for line in listed.sums.lines if line.file_name.endswith("SHA256SUMS.sig")), None)
-    if own is not None:
+    signature_line = next((line for line in listed.sums.lines if line.file_name.endswith("SHA256SUMS.sig")), None)
+    if signature_line is not None:
         return (
             ProblemCode.SIGNATURE_BAD,
             weight,
             (
-                f"the signature of {name} by {judgement.key_id} is bad; line {own.number} lists the signature itself, "
+                f"the signature of {name} by {judgement.key_id} is bad; line {signature_line.number} lists the signature itself, "
                 "so the list was changed after it was signed"
             ),
             "some release tools are known to add that line; ask the author to sign the list again",
@@ -121,11 +120,11 @@ def _bad(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told
 
 
 def _revoked(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told:
-    why = f" ({judgement.detail})" if judgement.detail else ""
+    detail = f" ({judgement.detail})" if judgement.detail else ""
     return (
         ProblemCode.SIGNING_KEY_REVOKED,
         weight,
-        f"{listed.document.name} is signed with {judgement.key_id}, a key that its holder revoked{why}",
+        f"{listed.document.name} is signed with {judgement.key_id}, a key that its holder revoked{detail}",
         "ask the author for a release that is signed with their current key",
     )
 
@@ -147,37 +146,37 @@ def _report_expiry(listed: SignedSums, judgement: KeyJudgement, source: str) -> 
 
 
 def _undecodable_signature(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told:
-    why = f": {judgement.detail}" if judgement.detail else ""
+    detail = f": {judgement.detail}" if judgement.detail else ""
     return (
         ProblemCode.SIGNATURE_UNDECODABLE,
         weight,
-        f"the signature of {listed.document.name} cannot be decoded{why}",
+        f"the signature of {listed.document.name} cannot be decoded{detail}",
         "it has to be a binary OpenPGP signature, detached from the document",
     )
 
 
 def _undecodable_keys(listed: SignedSums, judgements: list[KeyJudgement]) -> _Told:
-    places = ", ".join(f"{judgement.position + 1}" for judgement in judgements[:_SHOWN])
+    positions = ", ".join(f"{evaluation.position + 1}" for evaluation in judgements[:_SHOWN])
     more = ", …" if len(judgements) > _SHOWN else ""
     detail = f": {judgements[0].detail}" if judgements[0].detail else ""
-    stops = listed.conclusion.kind is ConclusionKind.REFUSED
+    is_rejected = listed.conclusion.kind is ConclusionKind.REFUSED
     return (
         ProblemCode.SIGNING_KEY_UNDECODABLE,
-        Severity.ERROR if stops else Severity.WARNING,
-        f"of the {len(listed.report.judgements)} signing keys offered, number {places}{more} cannot be decoded{detail}",
+        Severity.ERROR if is_rejected else Severity.WARNING,
+        f"of the {len(listed.report.judgements)} signing keys offered, number {positions}{more} cannot be decoded{detail}",
         "the clients give up at such a key when no earlier one fits; ask who runs the registry to replace it",
     )
 
 
 def _unknown_issuer(listed: SignedSums) -> _Told:
-    made_by = " and ".join(listed.report.issuers[:_SHOWN]) or "a key that it does not name"
-    offered = [key.fingerprint for judgement in listed.report.judgements for key in judgement.keys]
+    issuers = " and ".join(listed.report.issuers[:_SHOWN]) or "a key that it does not name"
+    offered = [key.fingerprint for evaluation in listed.report.judgements for key in evaluation.keys]
     unique = list(dict.fromkeys(offered))
     more = ", …" if len(unique) > _SHOWN else ""
-    against = f"offers {', '.join(unique[:_SHOWN])}{more}" if unique else "offers no key that can be read"
+    offered_keys = f"offers {', '.join(unique[:_SHOWN])}{more}" if unique else "offers no key that can be read"
     return (
         ProblemCode.SIGNATURE_UNKNOWN_ISSUER,
         Severity.ERROR,
-        f"{listed.document.name} is signed by {made_by}, while {listed.address.hostname.display} {against}",
+        f"{listed.document.name} is signed by {issuers}, while {listed.address.hostname.display} {offered_keys}",
         "the author may have changed keys, or somebody else made the release; ask the author for the fingerprint",
     )

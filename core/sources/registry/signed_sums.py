@@ -1,11 +1,11 @@
-"""A SHA256SUMS document with its signature judged: whether the list is used, and why not.
+"""Decide whether to accept a SHA256SUMS file.
 
-The list is used when it is not another release's, and a key stands behind it, or the client skips the check and nothing
-enforces it. Otherwise nothing in it counts. A client may be stricter than that: it stops at the first key that it
-stumbles over. It is laxer, too: it never asks which release a list is of.
+A file is accepted if it does not belong to another release and either has a valid signature or is exempt from signature
+checks. Otherwise all its entries are rejected. Terraform differs in two ways: it stops at the first failing key, and it
+never checks which release the file belongs to.
 
-Names of package form tell which release that is. One of another release makes the list that release's, unless packages
-of this one are named beside it. Then the author signed both, and only those of this release count for it.
+Package names identify the release. If a file lists packages of several releases, the publisher signed them all, but
+only those of the requested release are accepted.
 """
 
 from __future__ import annotations
@@ -44,13 +44,12 @@ _FAILURES = (
     (SignatureState.UNKNOWN_ISSUER, "none of the offered keys made its signature"),
     (SignatureState.UNDECODABLE_KEY, "the offered signing key cannot be decoded"),
 )
-"""What a failed signature means, the most telling first."""
+"""Reasons for signature failures, most informative first."""
 _NAMED = 3
-"""Releases that a sentence names."""
 
 
 class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
-    """One list of checksums of one release, as it was fetched and judged."""
+    """A SHA256SUMS file and the result of verifying its signature."""
 
     address: ProviderAddress
     version: Version
@@ -61,12 +60,11 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def conclusion(self) -> Conclusion:
-        """What the client would conclude from the signature."""
+        """How Terraform or OpenTofu would treat the signature."""
         return conclude(self.report, host=self.address.hostname.ascii, settings=self.settings)
 
     @property
     def signature(self) -> DocumentSignature:
-        """The signature as the answer shows it."""
         return DocumentSignature(
             document=self.document,
             judgements=self.report.judgements,
@@ -76,32 +74,32 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def signers(self) -> tuple[KeyJudgement, ...]:
-        """The judgements that stand behind the document and that the settings do not refuse."""
-        return tuple(judgement for judgement in self.report.vouching if not self.enforced_against(judgement))
+        """The key evaluations that authenticate the file under the current settings."""
+        return tuple(evaluation for evaluation in self.report.vouching if not self.enforced_against(evaluation))
 
     def enforced_against(self, judgement: KeyJudgement) -> str:
-        """Why the settings refuse a judgement that would vouch otherwise; empty when they do not."""
+        """Return why the settings reject an otherwise valid signature, or an empty string."""
         if self.settings.enforce_expiration and judgement.state in _EXPIRED:
             return "the settings refuse what has expired since it was signed"
         return ""
 
     @cached_property
     def unsigned(self) -> str:
-        """Why the list is not used, as far as its signature goes; a sentence's end, empty when it is used."""
+        """Why the signature check rejects the file, or an empty string."""
         if self.signers or self.conclusion.kind is ConclusionKind.SKIPPED:
             return ""
         if not self.report.judgements:
             return "the registry offers no signing key, and the client demands one"
-        states = {judgement.state for judgement in self.report.judgements}
+        states = {evaluation.state for evaluation in self.report.judgements}
         if self.report.vouching:
             return "every key that stands behind it has expired, which the settings refuse"
         return next(text for state, text in _FAILURES if state in states)
 
     @cached_property
     def misplaced(self) -> str:
-        """Why the list is not of this release at all; empty when it may be.
+        """Why the file belongs to another release, or an empty string.
 
-        Only names of package form decide, but where every name says another release.
+        Only package names are considered, unless every name refers to another release.
         """
         kinds = {label.kind for label in self._labels.values()}
         if FileKind.PACKAGE in kinds:
@@ -112,59 +110,57 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def release(self) -> str:
-        """How sentences call the release."""
         return f"{self.address.type} {self.version}"
 
     @property
     def other_releases(self) -> str:
-        """Which other releases the names speak of, those of packages first; the end of a sentence."""
-        told = {
+        """A display list of the other releases in the file names, packages first."""
+        releases = {
             label.release[:80]: None
             for kind in (FileKind.FOREIGN_PACKAGE, FileKind.FOREIGN)
             for label in self._labels.values()
             if label.kind is kind
         }
-        more = f" and {len(told) - _NAMED} more" if len(told) > _NAMED else ""
-        return f"{', '.join(list(told)[:_NAMED])}{more}"
+        more = f" and {len(releases) - _NAMED} more" if len(releases) > _NAMED else ""
+        return f"{', '.join(list(releases)[:_NAMED])}{more}"
 
     @property
     def says_nothing(self) -> bool:
-        """Whether no name of the list says which release it is of, so that the signature may be over any."""
+        """Whether no package name identifies a release, so that the signature could be for any."""
         return bool(self.sums.lines) and not any(
             label.kind in {FileKind.PACKAGE, FileKind.FOREIGN_PACKAGE} for label in self._labels.values()
         )
 
     def foreign(self, line: SumsLine) -> str:
-        """Why a line says nothing of this release; a sentence's end, empty when it may."""
+        """Return why a line belongs to another release, or an empty string."""
         label = self.label(line)
         return f"the line is for a package of {label.release[:80]}" if label.kind is FileKind.FOREIGN_PACKAGE else ""
 
     @cached_property
     def hashes(self) -> frozenset[Hash]:
-        """The hashes that the list gives for this release."""
+        """The file's hashes, excluding packages of other releases."""
         return frozenset(line.hash for line in self.sums.lines if not self.foreign(line))
 
     @cached_property
     def names_of(self) -> Mapping[Platform, frozenset[str]]:
-        """The names that the list has for each platform's package, as far as the names themselves say it."""
-        found: defaultdict[Platform, set[str]] = defaultdict(set)
+        """Package file names, grouped by the platform in the name."""
+        by_platform: defaultdict[Platform, set[str]] = defaultdict(set)
         for name, label in self._labels.items():
             if label.platform is not None:
-                found[label.platform].add(name)
-        return {platform: frozenset(names) for platform, names in found.items()}
+                by_platform[label.platform].add(name)
+        return {platform: frozenset(names) for platform, names in by_platform.items()}
 
     @property
     def refused(self) -> str:
-        """Why nothing in the list counts; a sentence's end, empty when the list is used."""
+        """Why the whole file is rejected, or an empty string."""
         return self.unsigned or self.misplaced
 
     @property
     def authenticated(self) -> bool:
-        """Whether a signature that counts covers the document."""
+        """Whether the file has an accepted signature."""
         return bool(self.signers)
 
     def label(self, line: SumsLine) -> FileLabel:
-        """What a line's file name is to this release."""
         return self._labels[line.file_name]
 
     @cached_property
@@ -174,5 +170,5 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def platforms(self) -> frozenset[Platform]:
-        """The platforms that have a package in the list, by the file names."""
+        """The platforms in the package file names."""
         return frozenset(self.names_of)

@@ -1,4 +1,4 @@
-"""The source “direct”: every provider's own origin registry, which alone can say what belongs to a release."""
+"""The `direct` source. Only a provider's origin registry defines which packages belong to a release."""
 
 from __future__ import annotations
 
@@ -34,11 +34,11 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
 MAX_MORE_DOCUMENTS: Final = 64
-"""Platforms beyond those asked for whose documents are read so that the lists of checksums cover the release."""
+"""How many unrequested platforms may be queried to complete a release's checksums."""
 
 
 class RegistryRelease:
-    """A release that the registry lists. `read` gets its documents; after that it is an open release of the port."""
+    """A release on its origin registry. Call `read` before using it as an OpenRelease."""
 
     def __init__(
         self, known: FetchedRelease, *, client: RegistryClient, reader: DocumentReader, report: Report
@@ -52,18 +52,18 @@ class RegistryRelease:
 
     @property
     def platforms(self) -> frozenset[Platform] | None:
-        """Every platform of the release that the registry names; None when it names none."""
+        """The platforms that the registry lists, or None if unknown."""
         return self._known.platforms
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
-        """Every hash that the registry claims for each platform, believed or not."""
+        """All hashes that the registry lists for each platform, including rejected ones."""
         return self._known.reports.claimed
 
     async def read(self, platforms: Sequence[Platform]) -> SourceError | None:
-        """Get the documents for `platforms`, and what else it takes to cover the release.
+        """Fetch metadata and checksums for `platforms`, and for any others needed to cover the release.
 
-        Returns why there is not one list of checksums to be had although some package is there; None otherwise.
+        If no checksums file could be read, return the first error other than "not found".
         """
         first = platforms or sorted(self._known.announced or (), key=by_popularity)[:1]
         await self._read_all(first)
@@ -74,7 +74,7 @@ class RegistryRelease:
         return None if self._known.documents else self._known.first_failure
 
     async def _read_some(self) -> None:
-        """Where nothing says which platforms there are: the documents of the likeliest one that has a package."""
+        """Try platforms by popularity until one has a package. Used if the version list has no platforms."""
         for platform in map(Platform.parse, POPULARITY):
             if self._known.lists or self._known.first_failure is not None:
                 return
@@ -86,14 +86,14 @@ class RegistryRelease:
                 group.create_task(self._documents_for(platform))
 
     async def check(self, platform: Platform) -> None:
-        """Get and hash the package of one platform; asking twice does it once. Failures become facts."""
+        """Fetch and hash a platform's package at most once. Failures are recorded in the result."""
         await self._packages.get(platform, lambda: self._check(platform))
 
     async def _check(self, platform: Platform) -> None:
         await self._documents_for(platform)
-        answer, listed = self._known.answers[platform], self._known.lists.get(platform)
-        if isinstance(answer, PlatformAnswer) and answer.usable and isinstance(listed, SignedSums):
-            self._known.downloads[platform] = await self._download(answer, listed)
+        response, checksums = self._known.answers[platform], self._known.lists.get(platform)
+        if isinstance(response, PlatformAnswer) and response.usable and isinstance(checksums, SignedSums):
+            self._known.downloads[platform] = await self._download(response, checksums)
         self._known.checked[platform] = None
         self._reports.checked(self._known.package_facts(platform))
 
@@ -101,12 +101,12 @@ class RegistryRelease:
         claim = answer.metadata.packages.claim(answer.platform)
         total = claim.size if claim is not None and claim.size > 0 else None
 
-        def progress(received: int) -> None:
+        def report_progress(received: int) -> None:
             self._reports.progress(answer.platform, received, total)
 
         promised = not listed.refused and Hash(f"{ZH}:{answer.digest}") in listed.hashes
         try:
-            return await self._client.package(self._known.address, answer, promised=promised, on_bytes=progress)
+            return await self._client.package(self._known.address, answer, promised=promised, on_bytes=report_progress)
         except SourceError as error:
             return error
 
@@ -114,19 +114,18 @@ class RegistryRelease:
         await self._documents.get(platform, lambda: self._get_documents(platform))
 
     async def _get_documents(self, platform: Platform) -> None:
-        """Put the answer for a platform, and the list of checksums that it names, where the answer sees them."""
-        known = self._known
+        """Fetch and record a platform's metadata and checksums."""
+        fetched = self._known
         try:
-            answer = await self._client.metadata(known.address, known.version, platform)
+            response = await self._client.metadata(fetched.address, fetched.version, platform)
         except SourceError as error:
-            known.answers[platform] = error
+            fetched.answers[platform] = error
             return
-        if not answer.astray:
-            known.lists[platform] = await self._reader.read(answer)
-        known.answers[platform] = answer
+        if not response.astray:
+            fetched.lists[platform] = await self._reader.read(response)
+        fetched.answers[platform] = response
 
     def source_answer(self) -> SourceAnswer:
-        """All that is known so far."""
         return self._known.source_answer()
 
 
@@ -136,10 +135,10 @@ _NO_SERVICES: Final[Mapping[str, Mapping[str, str | None]]] = MappingProxyType({
 
 
 class RegistrySource:
-    """Asks each provider's origin registry, finds out what a client would make of the answers, and keeps the evidence.
+    """Collects evidence from each provider's origin registry.
 
-    What it reports is what the registry says and which keys stand behind it: not that a package is harmless, and not
-    who holds a key.
+    The results show what the registry publishes and which keys signed it. They do not prove that a package is safe or
+    who owns a key.
     """
 
     def __init__(
@@ -153,10 +152,7 @@ class RegistrySource:
         services: Mapping[str, Mapping[str, str | None]] = _NO_SERVICES,
         probes: Probes | None = None,
     ) -> None:
-        """`services` gives what hosts (in comparison form) offer, service to URL, instead of discovery.
-
-        The sources of one audit share `probes`, so that no host is probed twice.
-        """
+        """`services` overrides discovery for normalised hosts. Share `probes` so that each host is probed only once."""
         self.ref = SourceRef(id=id, kind=SourceKind.DIRECT, location="origin registries")
         self._verifier = verifier
         self._settings = settings
@@ -173,11 +169,11 @@ class RegistrySource:
             return AbsentRelease.of_error(self.ref, error, address=address, version=version)
         problems = tuple(self._problems(versions, address))
         if version not in versions.versions:
-            if unread := _invalid_versions(versions):
+            if rejection := _invalid_versions(versions):
                 return AbsentRelease(
                     self.ref,
                     Outcome.NO_ANSWER,
-                    unread,
+                    rejection,
                     problems,
                     hint=_CORRECT_LIST,
                     cause=self._identify_invalid_list(address),
@@ -186,7 +182,7 @@ class RegistrySource:
             return AbsentRelease(
                 self.ref, Outcome.NOT_THERE, withdrawn.message, (*problems, withdrawn), hint=withdrawn.hint
             )
-        known = FetchedRelease(
+        fetched = FetchedRelease(
             ref=self.ref,
             address=address,
             version=version,
@@ -196,12 +192,12 @@ class RegistrySource:
             problems=list(problems),
         )
         reader = DocumentReader(address, version, settings=self._settings, client=self._client, verifier=self._verifier)
-        release = RegistryRelease(known, client=self._client, reader=reader, report=report)
+        release = RegistryRelease(fetched, client=self._client, reader=reader, report=report)
         failure = await release.read(platforms)
         if failure is None:
             return release
         return AbsentRelease.of_error(
-            self.ref, failure, problems, packages=known.denied(platforms), address=address, version=version
+            self.ref, failure, problems, packages=fetched.denied(platforms), address=address, version=version
         )
 
     def _identify_invalid_list(self, address: ProviderAddress) -> Cause:
@@ -209,12 +205,12 @@ class RegistrySource:
 
     def _problems(self, versions: VersionsAnswer, address: ProviderAddress) -> Iterator[Problem]:
         host = address.hostname.display
-        if refusal := _invalid_versions(versions):
+        if rejection := _invalid_versions(versions):
             yield Problem(
                 code=ProblemCode.VERSIONS_INVALID,
                 cause=self._identify_invalid_list(address),
                 severity=Severity.WARNING,
-                message=f"the clients refuse {address}: {refusal}",
+                message=f"the clients refuse {address}: {rejection}",
                 hint=_CORRECT_LIST,
                 source=self.ref.id,
             )
@@ -228,19 +224,19 @@ class RegistrySource:
 
 
 def _invalid_versions(versions: VersionsAnswer) -> str:
-    """Why the clients refuse the whole list of versions; a sentence, empty when they do not."""
+    """Return why Terraform rejects the whole version list, or an empty string."""
     if not versions.invalid:
         return ""
     return f"the registry's list of versions has an invalid version “{versions.invalid[0][:80]}”"
 
 
 def _withdrawn(versions: VersionsAnswer, address: ProviderAddress, version: Version, *, source: str) -> Problem:
-    newest = ", ".join(str(each) for each in sorted(set(versions.versions), reverse=True)[:_SHOWN])
-    others = f"the newest that it lists are {newest}" if newest else "it lists no version at all"
+    newest = ", ".join(str(candidate) for candidate in sorted(set(versions.versions), reverse=True)[:_SHOWN])
+    available = f"the newest that it lists are {newest}" if newest else "it lists no version at all"
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,
         severity=Severity.ERROR,
-        message=f"{address.hostname.display} does not list version {version} of {address}; {others}",
+        message=f"{address.hostname.display} does not list version {version} of {address}; {available}",
         hint="the release was withdrawn, or the lock file names another registry's"
         + ("; choose a listed version" if newest else ""),
         source=source,

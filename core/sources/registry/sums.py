@@ -1,10 +1,8 @@
-"""Reads a SHA256SUMS document line by line, and tells what the clients would make of the same bytes.
+"""Parse SHA256SUMS files and detect what Terraform and OpenTofu would reject.
 
-A line is a SHA-256 digest in hexadecimal and a file name. What a line says is taken wherever no doubt is possible.
-That goes for lines that the clients cannot read, too (a byte order mark, a binary marker). The caller reports what
-they would do. Both clients read it by these rules. Lines end at a line feed and are cut at blanks, Unicode's too. An
-empty line makes the program crash. A line that is not 64 digits and a second word silences the whole list. The second
-word alone is the name, with its asterisk.
+Lockwarden accepts every unambiguous line, even with a byte order mark or a binary marker. Terraform and OpenTofu split
+on newlines and then on Unicode whitespace. They crash on a blank line, discard the whole list if a line lacks 64 hex
+digits and a name, and use the second field as the name, including any asterisk.
 """
 
 from __future__ import annotations
@@ -22,9 +20,9 @@ from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 
 MAX_BYTES: Final = 1024 * 1024
-"""Bytes of a document. Real ones have a few kilobytes; the clients know no limit."""
+"""Real files are a few kilobytes. Terraform and OpenTofu have no limit."""
 MAX_LINES: Final = 2_000
-"""Lines of a document. Real ones have a few dozen."""
+"""Real files have a few dozen lines."""
 
 _DIGEST: Final = re.compile(rb"[0-9a-fA-F]{64}")
 _HEXADECIMAL: Final = re.compile(rb"[0-9a-fA-F]+")
@@ -33,98 +31,97 @@ _DIGITS: Final = 64
 _BLANKS: Final = re.compile(
     rb"(?:[\t-\r ]|\xc2[\x85\xa0]|\xe1\x9a\x80|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]|\xe2\x81\x9f|\xe3\x80\x80)+"
 )
-"""What Go takes for blanks, in UTF-8."""
+"""Go's whitespace characters, in UTF-8."""
 _FIRST_LINES: Final = 20
 
 
 class SumsLine(Struct, frozen=True, kw_only=True):
-    """One line that gives a file's hash."""
+    """A valid checksum entry."""
 
     number: int
-    """From 1."""
+    """One-based."""
     hash: Hash
-    """Always with lower-case digits, as the clients record it."""
+    """Lower-case, as Terraform records it."""
     file_name: str
     """Without a binary marker."""
     written_name: str
-    """As it stands there, which is what the clients compare."""
+    """The name including any binary marker, which is what Terraform compares."""
 
     @property
     def starred(self) -> bool:
-        """Whether a binary marker stands before the name, so that the clients find no such file."""
+        """Whether the name has a binary marker, which prevents Terraform from finding it."""
         return self.written_name != self.file_name
 
 
 class BadLine(Struct, frozen=True, kw_only=True):
-    """One line that gives no hash."""
+    """A malformed line."""
 
     number: int
     reason: str
-    """The end of a sentence that starts “it …”."""
+    """Phrased to follow "line N"."""
     written_name: str = ""
-    """The second word, where there is one: the clients look for names on such lines too."""
+    """The second field, if any. Terraform also matches names on malformed lines."""
 
 
 class Sums(Struct, frozen=True, kw_only=True, dict=True):
-    """A SHA256SUMS document that was read. It proves nothing until a signature over its bytes is good."""
+    """A parsed SHA256SUMS file. It proves nothing until its signature is verified."""
 
     lines: tuple[SumsLine, ...]
     bad_lines: tuple[BadLine, ...] = ()
     blank_lines: tuple[int, ...] = ()
     byte_order_mark: bool = False
     extra_words: tuple[int, ...] = ()
-    """Lines with more words than a digest and a name; what comes after the name is ignored."""
+    """Fields after the name are ignored."""
     web_page: bool = False
-    """Whether it lists nothing and looks like a page that somebody else gave in its place."""
+    """Whether the file has no entries and looks like HTML."""
 
     @cached_property
     def hashes(self) -> frozenset[Hash]:
-        """The hash of every line."""
         return frozenset(line.hash for line in self.lines)
 
     @cached_property
     def by_name(self) -> dict[str, frozenset[Hash]]:
-        """The hashes that the document gives for each file name."""
-        found: defaultdict[str, set[Hash]] = defaultdict(set)
+        """The hashes listed for each file name."""
+        hashes_by_name: defaultdict[str, set[Hash]] = defaultdict(set)
         for line in self.lines:
-            found[line.file_name].add(line.hash)
-        return {name: frozenset(hashes) for name, hashes in found.items()}
+            hashes_by_name[line.file_name].add(line.hash)
+        return {name: frozenset(hashes) for name, hashes in hashes_by_name.items()}
 
     @property
     def crash_line(self) -> int | None:
-        """The empty line at which the clients crash, or None; behind a line that they cannot read they do not look."""
+        """The blank line that crashes Terraform, unless it stops at an earlier malformed line."""
         if not self.blank_lines or self.byte_order_mark:
             return None
         first = self.blank_lines[0]
         return None if any(bad.number < first for bad in self.bad_lines) else first
 
     def client_finds(self, file_name: str) -> SumsLine | BadLine | None:
-        """The line that the clients look at for a file: the first whose second word is exactly its name.
+        """Return the line that Terraform would use: the first whose second field equals `file_name`.
 
-        A BadLine when they cannot read that line's digest; None when there is no such line.
+        The result is a BadLine if Terraform cannot parse its digest.
         """
-        every: tuple[SumsLine | BadLine, ...] = (*self.lines, *self.bad_lines)
-        named = [line for line in every if line.written_name == file_name]
-        first = min(named, key=lambda line: line.number, default=None)
+        all_lines: tuple[SumsLine | BadLine, ...] = (*self.lines, *self.bad_lines)
+        matches = [line for line in all_lines if line.written_name == file_name]
+        first = min(matches, key=lambda line: line.number, default=None)
         if first is not None and first.number == 1 and self.byte_order_mark:
             return BadLine(number=1, reason="starts with a byte order mark", written_name=file_name)
         return first
 
 
 def read_sums(document: bytes) -> Sums:
-    """Read a SHA256SUMS document, whatever it holds; lines that give no hash are in `bad_lines`.
+    """Parse a SHA256SUMS file, collecting malformed lines in `bad_lines`.
 
-    Raises BadAnswerError only when the document is larger than MAX_BYTES or has more than MAX_LINES lines.
+    Raises BadAnswerError only if it exceeds MAX_BYTES or MAX_LINES.
     """
     if len(document) > MAX_BYTES:
         raise _too_large(f"{len(document)} bytes; the limit is {MAX_BYTES}")
-    marked = document.startswith(_BYTE_ORDER_MARK)
-    pieces = document.removeprefix(_BYTE_ORDER_MARK).split(b"\n", MAX_LINES + 1)
-    if len(pieces) > MAX_LINES + 1 or (len(pieces) == MAX_LINES + 1 and pieces[-1]):
+    has_bom = document.startswith(_BYTE_ORDER_MARK)
+    raw_lines = document.removeprefix(_BYTE_ORDER_MARK).split(b"\n", MAX_LINES + 1)
+    if len(raw_lines) > MAX_LINES + 1 or (len(raw_lines) == MAX_LINES + 1 and raw_lines[-1]):
         raise _too_large(f"more than {MAX_LINES} lines")
-    if not pieces[-1]:
-        pieces.pop()
-    return _read(pieces, marked=marked)
+    if not raw_lines[-1]:
+        raw_lines.pop()
+    return _read(raw_lines, marked=has_bom)
 
 
 def _read(pieces: list[bytes], *, marked: bool) -> Sums:
@@ -132,15 +129,15 @@ def _read(pieces: list[bytes], *, marked: bool) -> Sums:
     bad: list[BadLine] = []
     blank: list[int] = []
     extra: list[int] = []
-    for number, piece in enumerate(pieces, start=1):
-        words = [word for word in _BLANKS.split(piece) if word]
-        if not words:
+    for number, raw_line in enumerate(pieces, start=1):
+        fields = [field for field in _BLANKS.split(raw_line) if field]
+        if not fields:
             blank.append(number)
-        elif flaw := _flaw(words):
-            bad.append(BadLine(number=number, reason=flaw, written_name=_text(words[1]) if len(words) > 1 else ""))
+        elif error := _flaw(fields):
+            bad.append(BadLine(number=number, reason=error, written_name=_text(fields[1]) if len(fields) > 1 else ""))
         else:
-            lines.append(_line(number, words))
-            if len(words) > 2:
+            lines.append(_line(number, fields))
+            if len(fields) > 2:
                 extra.append(number)
     return Sums(
         lines=tuple(lines),
@@ -162,11 +159,11 @@ def _flaw(words: list[bytes]) -> str:
 
 
 def _line(number: int, words: list[bytes]) -> SumsLine:
-    apart = words[1] == b"*" and len(words) > 2
+    has_separate_marker = words[1] == b"*" and len(words) > 2
     return SumsLine(
         number=number,
         hash=Hash(f"{ZH}:{words[0].decode('ascii').lower()}"),
-        file_name=_text(words[2] if apart else words[1].removeprefix(b"*") or words[1]),
+        file_name=_text(words[2] if has_separate_marker else words[1].removeprefix(b"*") or words[1]),
         written_name=_text(words[1]),
     )
 

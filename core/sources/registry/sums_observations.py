@@ -1,8 +1,7 @@
-"""What lists of checksums say of each hash: who signed it, and that the registry reports it.
+"""Turn checksums entries into observations of who signed and reported each hash.
 
-Two lists of one release, or two lines of one list, contradict each other when they give one file different hashes.
-Then neither counts. Both stay in the list, so that nobody concludes that the registry disowns them. Where some list is
-signed, one that is not adds nothing to it.
+If a file name has conflicting hashes, none is accepted. They all remain in the hash list so that they are not reported
+as disowned. If a release has signed checksums, unsigned ones cannot add hashes.
 """
 
 from __future__ import annotations
@@ -20,99 +19,99 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
 
 MAX_SIGNED_LINES: Final = 50_000
-"""Observations of signatures that are made of the documents of one release: lines times signers."""
+"""Maximum signature observations per release (lines times signers)."""
 UNSIGNED_BESIDE_SIGNED: Final = "the list is not signed, and the signed one of the release does not have it"
 
 
 def decisive(lists: Sequence[SignedSums]) -> tuple[SignedSums, ...]:
-    """The lists that say which hashes the release has: the used ones, and only signed ones where there are any."""
-    used = tuple(listed for listed in lists if not listed.refused)
-    return tuple(listed for listed in used if listed.authenticated) or used
+    """Return the accepted checksums files, limited to the signed ones if there are any."""
+    accepted = tuple(checksums for checksums in lists if not checksums.refused)
+    return tuple(checksums for checksums in accepted if checksums.authenticated) or accepted
 
 
 def conflicting_files(lists: Sequence[SignedSums]) -> frozenset[str]:
-    """File names that the lists which decide give more than one hash for."""
-    found: defaultdict[str, set[Hash]] = defaultdict(set)
-    for listed in decisive(lists):
-        for name, hashes in listed.sums.by_name.items():
-            found[name] |= hashes
-    return frozenset(name for name, hashes in found.items() if len(hashes) > 1)
+    """Return the file names that have several hashes in the authoritative checksums."""
+    hashes_by_name: defaultdict[str, set[Hash]] = defaultdict(set)
+    for checksums in decisive(lists):
+        for name, hashes in checksums.sums.by_name.items():
+            hashes_by_name[name] |= hashes
+    return frozenset(name for name, hashes in hashes_by_name.items() if len(hashes) > 1)
 
 
 def sums_observations(
     lists: Sequence[SignedSums], *, source: str, conflicts: frozenset[str]
 ) -> Iterator[tuple[Hash, Observation]]:
-    """One observation for each line and each key that made the signature, and one for the registry's own report."""
-    deciding = decisive(lists)
-    known = frozenset().union(*(each.hashes for each in deciding))
-    most = most_signers(lists)
-    for listed in lists:
-        judgements = _one_a_key(listed)[:most]
-        aside = "" if any(listed is each for each in deciding) else UNSIGNED_BESIDE_SIGNED
-        for line in listed.sums.lines:
+    """For each line, yield one observation per signing key and one for the registry."""
+    authoritative = decisive(lists)
+    authoritative_hashes = frozenset().union(*(candidate.hashes for candidate in authoritative))
+    signer_limit = most_signers(lists)
+    for checksums in lists:
+        evaluations = _one_a_key(checksums)[:signer_limit]
+        unsigned_reason = "" if any(checksums is candidate for candidate in authoritative) else UNSIGNED_BESIDE_SIGNED
+        for line in checksums.sums.lines:
             conflict = f"the registry lists several hashes for {line.file_name}"
-            in_conflict = listed.foreign(line) or (conflict if line.file_name in conflicts else "")
-            beside = aside if line.hash not in known else ""
-            platform = listed.label(line).platform
-            for judgement in judgements:
+            line_rejection = checksums.foreign(line) or (conflict if line.file_name in conflicts else "")
+            unsigned_rejection = unsigned_reason if line.hash not in authoritative_hashes else ""
+            platform = checksums.label(line).platform
+            for evaluation in evaluations:
                 yield (
                     line.hash,
                     SignedBy(
                         source=source,
-                        document=listed.document,
+                        document=checksums.document,
                         line=line.number,
                         file_name=line.file_name,
                         platform=platform,
-                        fingerprint=judgement.fingerprint,
-                        signing_fingerprint=judgement.signing_fingerprint,
-                        state=judgement.state,
-                        valid_when_signed=judgement.valid_when_signed,
-                        signed_after_expiry=judgement.signed_after_expiry,
-                        signed_at=judgement.signed_at,
-                        refused=listed.misplaced or in_conflict or listed.enforced_against(judgement),
+                        fingerprint=evaluation.fingerprint,
+                        signing_fingerprint=evaluation.signing_fingerprint,
+                        state=evaluation.state,
+                        valid_when_signed=evaluation.valid_when_signed,
+                        signed_after_expiry=evaluation.signed_after_expiry,
+                        signed_at=evaluation.signed_at,
+                        refused=checksums.misplaced or line_rejection or checksums.enforced_against(evaluation),
                     ),
                 )
             yield (
                 line.hash,
                 ReportedByRegistry(
                     source=source,
-                    document=listed.document,
+                    document=checksums.document,
                     shape=ListShape.SUMS,
                     line=line.number,
                     file_name=line.file_name,
                     platform=platform,
-                    refused=listed.refused or in_conflict or beside,
+                    refused=checksums.refused or line_rejection or unsigned_rejection,
                 ),
             )
 
 
 def _one_a_key(listed: SignedSums) -> tuple[KeyJudgement, ...]:
-    """The judgements that found the issuer, each key once however often the registry offers it.
+    """Return one evaluation for each key that matches the signature's issuer.
 
-    Those that vouch come first, since of a very long list only the first are observed line by line.
+    Valid signers come first, because the list is truncated for very long files.
     """
-    found: dict[tuple[str, str, SignatureState], KeyJudgement] = {}
-    for judgement in listed.report.judgements:
-        if judgement.fingerprint:
-            found.setdefault((judgement.fingerprint, judgement.signing_fingerprint, judgement.state), judgement)
-    return tuple(sorted(found.values(), key=lambda judgement: not judgement.vouches))
+    unique: dict[tuple[str, str, SignatureState], KeyJudgement] = {}
+    for evaluation in listed.report.judgements:
+        if evaluation.fingerprint:
+            unique.setdefault((evaluation.fingerprint, evaluation.signing_fingerprint, evaluation.state), evaluation)
+    return tuple(sorted(unique.values(), key=lambda evaluation: not evaluation.vouches))
 
 
 def most_signers(lists: Sequence[SignedSums]) -> int:
-    """How many signers of each document are observed line by line, those that vouch first."""
-    return max(1, MAX_SIGNED_LINES // max(1, sum(len(listed.sums.lines) for listed in lists)))
+    """Return how many signers per file fit within MAX_SIGNED_LINES."""
+    return max(1, MAX_SIGNED_LINES // max(1, sum(len(checksums.sums.lines) for checksums in lists)))
 
 
 def left_out_signers(lists: Sequence[SignedSums], *, source: str) -> Iterator[Problem]:
-    """That a document has more signers than are observed line by line."""
-    most = most_signers(lists)
-    for listed in lists:
-        more = len(_one_a_key(listed)) - most
-        if more > 0:
+    """Warn about files that exceed the signer limit."""
+    signer_limit = most_signers(lists)
+    for checksums in lists:
+        omitted = len(_one_a_key(checksums)) - signer_limit
+        if omitted > 0:
             yield Problem(
                 code=ProblemCode.TOO_MANY_SIGNERS,
                 severity=Severity.WARNING,
-                message=f"{more} keys that {listed.document.name} was held against are not counted for its lines:"
+                message=f"{omitted} keys that {checksums.document.name} was held against are not counted for its lines:"
                 f" lines times keys would be more than {MAX_SIGNED_LINES}, which is the limit",
                 hint="the document's signature is shown with every key; ask who runs the registry",
                 source=source,
@@ -120,15 +119,15 @@ def left_out_signers(lists: Sequence[SignedSums], *, source: str) -> Iterator[Pr
 
 
 def zh_list(lists: Sequence[SignedSums], *, complete: bool) -> HashList | None:
-    """The registry's list of `zh` hashes: the union of the documents that decide, or None when none is used."""
-    used = decisive(lists)
-    if not used:
+    """Merge the authoritative checksums files, or return None if there are none."""
+    accepted = decisive(lists)
+    if not accepted:
         return None
     return HashList(
         scheme=ZH,
-        documents=tuple({listed.document: None for listed in used}),
-        hashes=frozenset().union(*(listed.hashes for listed in used)),
+        documents=tuple({checksums.document: None for checksums in accepted}),
+        hashes=frozenset().union(*(checksums.hashes for checksums in accepted)),
         complete=complete,
-        authenticated=all(listed.authenticated for listed in used),
-        signers=frozenset(signer.fingerprint for listed in used for signer in listed.signers),
+        authenticated=all(checksums.authenticated for checksums in accepted),
+        signers=frozenset(signer.fingerprint for checksums in accepted for signer in checksums.signers),
     )

@@ -1,4 +1,4 @@
-"""What a person should know about the lines of a list of checksums, in sentences with a hint each."""
+"""Report problems with the content of a SHA256SUMS file."""
 
 from __future__ import annotations
 
@@ -16,23 +16,23 @@ _SHOWN: Final = 5
 
 
 def sums_problems(listed: SignedSums, *, conflicts: frozenset[str], source: str) -> Iterator[Problem]:
-    """The problems of one document's lines; `conflicts` are the file names that are given more than one hash."""
+    """Report one file's problems. `conflicts` are the file names that have several hashes."""
     for code, severity, message, hint in _problems(listed, conflicts):
         yield Problem(code=code, severity=severity, message=message, hint=hint, source=source)
 
 
 def unsigned_problems(lists: Sequence[SignedSums], *, source: str) -> Iterator[Problem]:
-    """Unsigned lists beside signed ones of the same release that name what no signed one does."""
-    deciding = decisive(lists)
-    known = frozenset().union(*(each.hashes for each in deciding))
-    for listed in lists:
-        beyond = len(listed.hashes - known)
-        if beyond and not listed.refused and not any(listed is each for each in deciding):
+    """Report unsigned checksums files that add hashes to a signed release."""
+    authoritative = decisive(lists)
+    authoritative_hashes = frozenset().union(*(candidate.hashes for candidate in authoritative))
+    for checksums in lists:
+        extra_count = len(checksums.hashes - authoritative_hashes)
+        if extra_count and not checksums.refused and not any(checksums is candidate for candidate in authoritative):
             yield Problem(
                 code=ProblemCode.SUMS_UNSIGNED_BESIDE_SIGNED,
                 severity=Severity.ERROR,
-                message=f"the registry also gives out a {listed.document.name} without a signature, with {beyond} "
-                f"{'hash' if beyond == 1 else 'hashes'} that the signed one of {listed.release} does not have",
+                message=f"the registry also gives out a {checksums.document.name} without a signature, with {extra_count} "
+                f"{'hash' if extra_count == 1 else 'hashes'} that the signed one of {checksums.release} does not have",
                 hint="they do not count here, and a client may take them; ask who runs the registry",
                 source=source,
             )
@@ -50,8 +50,8 @@ def _problems(listed: SignedSums, conflicts: frozenset[str]) -> Iterator[_Told]:
 
 
 def _conflicts(listed: SignedSums, conflicts: frozenset[str]) -> Iterator[_Told]:
-    here = sorted({line.file_name for line in listed.sums.lines if line.file_name in conflicts})
-    for name in here[:_SHOWN]:
+    names = sorted({line.file_name for line in listed.sums.lines if line.file_name in conflicts})
+    for name in names[:_SHOWN]:
         lines = [line.number for line in listed.sums.lines if line.file_name == name]
         yield (
             ProblemCode.SUMS_CONFLICT,
@@ -62,17 +62,17 @@ def _conflicts(listed: SignedSums, conflicts: frozenset[str]) -> Iterator[_Told]
             ),
             "the clients take the first; ask who runs the registry which is right",
         )
-    if len(here) > _SHOWN:
+    if len(names) > _SHOWN:
         yield (
             ProblemCode.SUMS_CONFLICT,
             Severity.ERROR,
-            f"the registry gives {len(here) - _SHOWN} more files of {listed.document.name} several hashes",
+            f"the registry gives {len(names) - _SHOWN} more files of {listed.document.name} several hashes",
             "",
         )
 
 
 def _release(listed: SignedSums) -> Iterator[_Told]:
-    """Which release the list is of, by its names."""
+    """Check that the file names belong to the requested release."""
     name = listed.document.name
     if listed.misplaced:
         foreign = _of_kind(listed, FileKind.FOREIGN_PACKAGE) or _of_kind(listed, FileKind.FOREIGN)
@@ -120,19 +120,19 @@ def _of_kind(listed: SignedSums, kind: FileKind) -> list[str]:
 
 
 def _spellings(listed: SignedSums) -> Iterator[_Told]:
-    """Names that write the release in another way, or so that another one might be meant."""
-    written: dict[Spelling, list[str]] = {Spelling.OTHER: [], Spelling.AMBIGUOUS: []}
+    """Report non-standard and ambiguous file names."""
+    names_by_style: dict[Spelling, list[str]] = {Spelling.OTHER: [], Spelling.AMBIGUOUS: []}
     for line in listed.sums.lines:
-        if (spelling := listed.label(line).spelling) in written:
-            written[spelling].append(line.file_name)
-    if names := written[Spelling.OTHER]:
+        if (style := listed.label(line).spelling) in names_by_style:
+            names_by_style[style].append(line.file_name)
+    if names := names_by_style[Spelling.OTHER]:
         yield (
             ProblemCode.SUMS_RELEASE_SPELLED_OTHERWISE,
             Severity.NOTE,
             f"{listed.document.name} writes {listed.release} in another way: {_names(names)}",
             "",
         )
-    if names := written[Spelling.AMBIGUOUS]:
+    if names := names_by_style[Spelling.AMBIGUOUS]:
         yield (
             ProblemCode.SUMS_RELEASE_AMBIGUOUS,
             Severity.WARNING,
@@ -143,7 +143,7 @@ def _spellings(listed: SignedSums) -> Iterator[_Told]:
 
 def _unreadable(listed: SignedSums) -> Iterator[_Told]:
     sums, name = listed.sums, listed.document.name
-    silence = "both clients then drop the whole list; ask the author to release it with a digest and a name a line"
+    format_hint = "both clients then drop the whole list; ask the author to release it with a digest and a name a line"
     if sums.web_page:
         yield (
             ProblemCode.SUMS_BAD_LINE,
@@ -153,16 +153,16 @@ def _unreadable(listed: SignedSums) -> Iterator[_Told]:
         )
         return
     if sums.bad_lines:
-        told = "; ".join(f"line {bad.number} {bad.reason}" for bad in sums.bad_lines[:_SHOWN])
+        details = "; ".join(f"line {bad.number} {bad.reason}" for bad in sums.bad_lines[:_SHOWN])
         more = f"; and {len(sums.bad_lines) - _SHOWN} more" if len(sums.bad_lines) > _SHOWN else ""
         yield (
             ProblemCode.SUMS_BAD_LINE,
             Severity.WARNING,
-            f"{name} has lines that list nothing: {told}{more}",
-            silence,
+            f"{name} has lines that list nothing: {details}{more}",
+            format_hint,
         )
     if sums.byte_order_mark:
-        yield (ProblemCode.SUMS_BYTE_ORDER_MARK, Severity.WARNING, f"{name} starts with a byte order mark", silence)
+        yield (ProblemCode.SUMS_BYTE_ORDER_MARK, Severity.WARNING, f"{name} starts with a byte order mark", format_hint)
     if sums.crash_line is not None:
         yield (
             ProblemCode.SUMS_EMPTY_LINE,
@@ -195,15 +195,15 @@ def _markers(listed: SignedSums) -> Iterator[_Told]:
 
 
 def _lines(numbers: Iterable[int]) -> str:
-    known = list(numbers)
-    shown = ", ".join(str(number) for number in known[:_SHOWN])
-    return f"{'line' if len(known) == 1 else 'lines'} {shown}{', …' if len(known) > _SHOWN else ''}"
+    all_numbers = list(numbers)
+    formatted = ", ".join(str(number) for number in all_numbers[:_SHOWN])
+    return f"{'line' if len(all_numbers) == 1 else 'lines'} {formatted}{', …' if len(all_numbers) > _SHOWN else ''}"
 
 
 def _names(names: Iterable[str]) -> str:
-    known = list(dict.fromkeys(names))
-    shown = ", ".join(_short(name) for name in known[:_SHOWN])
-    return f"{shown}{f' and {len(known) - _SHOWN} more' if len(known) > _SHOWN else ''}"
+    unique = list(dict.fromkeys(names))
+    formatted = ", ".join(_short(name) for name in unique[:_SHOWN])
+    return f"{formatted}{f' and {len(unique) - _SHOWN} more' if len(unique) > _SHOWN else ''}"
 
 
 def _short(name: str) -> str:
