@@ -85,7 +85,7 @@ class Arrival(Generic[_T]):
     async def finish(self) -> _T:
         file = self._file
         if file is None:
-            raise RuntimeError("a package is finished that never came")
+            raise RuntimeError("finish() was called before add()")
         return await self._keep(file, self.size)
 
     def _opened(self) -> ArrivingFile:
@@ -111,11 +111,11 @@ async def on_disk(function: Callable[..., _T], *arguments: object) -> _T:
 
 def not_stored(error: OSError) -> SourceError:
     return NoAnswerError(
-        f"the package cannot be stored: {error.strerror}",
+        f"cannot store the package: {error.strerror}",
         stage=Stage.PACKAGE,
         code=ProblemCode.STORE_FAILED,
         hint=Hint(
-            "make room on its disk (XDG_CACHE_HOME names the folder), or leave it out with --no-cache",
+            "free up space in the cache directory (`XDG_CACHE_HOME`), or use `--no-cache`",
             Action.FREE_CACHE_SPACE,
         ),
     )
@@ -123,8 +123,8 @@ def not_stored(error: OSError) -> SourceError:
 
 def _wrong_size(declared: int, arrived: str, code: ProblemCode) -> SourceError:
     return BadAnswerError(
-        f"the server announced a package of {declared} bytes, but {arrived} arrived",
+        f"the server declared a package size of {declared} bytes but sent {arrived}",
         stage=Stage.PACKAGE,
         code=code,
-        hint="a proxy may have cut or changed it; try again",
+        hint="try again. A proxy may have truncated or modified the download",
     )

@@ -89,7 +89,7 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
             if zh_of_digest(copied.digest) != zh:
                 return None
             if not alike(copied.file):
-                raise ArchiveError("its bytes do not have the digest that it was named by", code=ArchiveFault.CHANGED)
+                raise ArchiveError("the package does not match the expected digest", code=ArchiveFault.CHANGED)
             from lockwarden.core.archives.tar_unpacking import unpack_archive
 
             return unpack_archive(copied.file, folder, kind, limits=self.limits.archive, stop=stop)
@@ -120,7 +120,7 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
             raise error_type(f"“{path}”: {error.message}", stage=Stage.FOLDER, code=package_code(error.code)) from error
         except OSError as error:
             raise NoAnswerError(
-                f"“{path}” cannot be read, or copied to be looked into: {error.strerror}",
+                f"cannot read “{path}” or copy it for inspection: {error.strerror}",
                 stage=Stage.FOLDER,
                 code=ProblemCode.PACKAGE_UNREADABLE,
             ) from error

@@ -78,7 +78,7 @@ class ArrivingFile:
         """
         target = stored_path(self._folder, self.digest.hex())
         if self._path is None:
-            raise ValueError("the file was kept already")
+            raise ValueError("the file was already committed")
         self._path.replace(target)
         self._path = None
         return target
@@ -146,7 +146,7 @@ class OpenFile:
         max_size = sys.maxsize if limit is None else limit
         before = os.fstat(self.file)
         if not stat.S_ISREG(before.st_mode):
-            raise ArchiveError("it is not a regular file", code=ArchiveFault.NOT_A_FILE)
+            raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
         if before.st_size > max_size:
             raise ArchiveError(f"the package is larger than the limit of {max_size} bytes", code=ArchiveFault.TOO_LARGE)
         with tempfile.TemporaryFile(dir=folder) as copy:
@@ -161,12 +161,12 @@ class OpenFile:
                 digest.update(data)
                 copy.write(data)
                 if stop():
-                    raise ArchiveError(
-                        "it was not hashed to its end, because that was called off", code=ArchiveFault.STOPPED
-                    )
+                    raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED)
             copy.flush()
             if unchanged(before) != unchanged(os.fstat(self.file)):
-                raise ArchiveError("it changed while it was read", code=ArchiveFault.CHANGED, hint="try again")
+                raise ArchiveError(
+                    "the file changed while it was being read", code=ArchiveFault.CHANGED, hint="try again"
+                )
             return CopiedFile(os.dup(copy.fileno()), size, digest.digest())
 
     def touch(self, now: float) -> None:
@@ -204,12 +204,12 @@ def make_private(folder: Path) -> None:
     CI jobs may put the cache inside the checkout, where a pull request could redirect it with a symlink.
     """
     if (link := link_on_the_way(folder / PACKAGES)) is not None:
-        raise OSError(errno.ELOOP, "a folder of the working tree is a symbolic link", str(link))
+        raise OSError(errno.ELOOP, "a directory in the working tree is a symlink", str(link))
     folder.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     folder.mkdir(mode=0o700, exist_ok=True)
     status = folder.lstat()
     if not stat.S_ISDIR(status.st_mode) or status.st_uid != os.geteuid():
-        raise PermissionError(errno.EPERM, "it is another user's, or a link", str(folder))
+        raise PermissionError(errno.EPERM, "the directory is a symlink or belongs to another user", str(folder))
     if status.st_mode & 0o077:
         folder.chmod(0o700)
 

@@ -120,9 +120,9 @@ class PackageStore:
                 self._facts = KnownFacts(metadata_directory, self._key, self._limits.archive)
         except OSError as error:
             raise InputError(
-                f"the package store in “{self._folder}” cannot be used: {error.strerror}",
+                f"cannot use the package cache in “{self._folder}”: {error.strerror}",
                 hint=Hint(
-                    "set XDG_CACHE_HOME to a folder that you may write to, or leave it out with --no-cache",
+                    "set `XDG_CACHE_HOME` to a writable directory, or use `--no-cache`",
                     Action.MOVE_CACHE,
                 ),
             ) from error
@@ -238,5 +238,5 @@ class PackageStore:
     @property
     def _opened(self) -> Path:
         if self._packages is None:
-            raise RuntimeError("a package store is used outside its async with")
+            raise RuntimeError("PackageStore must be used inside `async with`")
         return self._packages

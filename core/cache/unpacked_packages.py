@@ -59,9 +59,7 @@ def inspect_folder(
     try:
         root = os.fsencode(path.resolve(strict=True))
     except (OSError, RuntimeError) as error:
-        raise ArchiveError(
-            f"the folder “{path}” cannot be read: {_reason(error)}", code=ArchiveFault.UNREADABLE
-        ) from error
+        raise ArchiveError(f"cannot read directory “{path}”: {_reason(error)}", code=ArchiveFault.UNREADABLE) from error
     digests: list[tuple[bytes, bytes]] = []
     size = 0
     for name in _file_names(root, effective_limits):
@@ -103,7 +101,7 @@ def _file_names(root: bytes, bounds: FolderLimits, *, without: bytes = b"") -> I
                     entry_count += 1
                     if entry_count > bounds.entries:
                         raise ArchiveError(
-                            f"it holds more than {bounds.entries} entries", code=ArchiveFault.TOO_MANY_FILES
+                            f"the directory has more than {bounds.entries} entries", code=ArchiveFault.TOO_MANY_FILES
                         )
                     name = directory + entry.name
                     if entry.is_dir(follow_symlinks=False):
@@ -111,16 +109,16 @@ def _file_names(root: bytes, bounds: FolderLimits, *, without: bytes = b"") -> I
                         continue
                     if b"\n" in name:
                         raise ArchiveError(
-                            f"“{shown(name)}” has a line feed, which no h1 can list",
+                            f"cannot compute an h1 hash: the file name “{shown(name)}” contains a newline",
                             code=ArchiveFault.LINE_FEED_IN_NAME,
                         )
                     yield name
         except NotADirectoryError as error:
-            raise ArchiveError(f"“{os.fsdecode(root)}” is not a folder", code=ArchiveFault.NOT_A_FOLDER) from error
+            raise ArchiveError(f"“{os.fsdecode(root)}” is not a directory", code=ArchiveFault.NOT_A_FOLDER) from error
         except OSError as error:
-            location = shown(directory) or "the folder"
+            location = shown(directory) or "."
             raise ArchiveError(
-                f"“{location}” cannot be read: {_reason(error)}", code=ArchiveFault.UNREADABLE
+                f"cannot read directory “{location}”: {_reason(error)}", code=ArchiveFault.UNREADABLE
             ) from error
 
 
@@ -139,15 +137,13 @@ def _digest(root: bytes, name: bytes, allowance: int, stop: Callable[[], bool]) 
         while chunk := os.read(file, _READ):
             length += len(chunk)
             if length > allowance:
-                raise ArchiveError("its files are larger than the limit together", code=ArchiveFault.TOO_LARGE)
+                raise ArchiveError("the total size of the files exceeds the limit", code=ArchiveFault.TOO_LARGE)
             digest.update(chunk)
             if stop():
-                raise ArchiveError(
-                    "it was not hashed to its end, because that was called off", code=ArchiveFault.STOPPED
-                )
+                raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED)
         if unchanged(before) != unchanged(os.fstat(file)):
             raise ArchiveError(
-                f"“{shown(name)}” changed while it was read", code=ArchiveFault.CHANGED, hint="try again"
+                f"“{shown(name)}” changed while it was being read", code=ArchiveFault.CHANGED, hint="try again"
             )
     except OSError as error:
         raise _unreadable(path, name, error) from error
@@ -161,21 +157,21 @@ def _check_kind(mode: int, path: bytes, name: bytes) -> None:
         return
     if stat.S_ISDIR(mode) and os.path.islink(path):  # noqa: PTH114 - the path is bytes
         raise ArchiveError(
-            f"“{shown(name)}” is a link to a folder, which the clients cannot hash",
+            f"“{shown(name)}” is a symlink to a directory, which Terraform and OpenTofu cannot hash",
             code=ArchiveFault.LINK_TO_FOLDER,
-            hint="replace the link by the folder itself",
+            hint="replace the symlink with a copy of the directory",
         )
-    raise ArchiveError(f"“{shown(name)}” is neither a file nor a folder", code=ArchiveFault.SPECIAL_FILE)
+    raise ArchiveError(f"“{shown(name)}” is not a regular file or directory", code=ArchiveFault.SPECIAL_FILE)
 
 
 def _unreadable(path: bytes, name: bytes, error: OSError) -> ArchiveError:
     if os.path.islink(path) and not os.path.exists(path):  # noqa: PTH110, PTH114 - the path is bytes
-        return ArchiveError(f"“{shown(name)}” is a link that leads nowhere", code=ArchiveFault.BROKEN_LINK)
-    return ArchiveError(f"“{shown(name)}” cannot be read: {_reason(error)}", code=ArchiveFault.UNREADABLE)
+        return ArchiveError(f"“{shown(name)}” is a broken symlink", code=ArchiveFault.BROKEN_LINK)
+    return ArchiveError(f"cannot read “{shown(name)}”: {_reason(error)}", code=ArchiveFault.UNREADABLE)
 
 
 def _reason(error: Exception) -> str:
-    return (error.strerror if isinstance(error, OSError) else None) or "links go in a circle"
+    return (error.strerror if isinstance(error, OSError) else None) or "symlink loop"
 
 
 def _executables(digests: list[tuple[bytes, bytes]]) -> tuple[str, ...]:

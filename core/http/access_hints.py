@@ -9,8 +9,8 @@ from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 REFUSED_BY_A_PUBLIC_REGISTRY: Final = (
-    "this registry needs no credentials: a proxy or a filter on the way may answer in its place, or it"
-    " refuses this network; look at what it answers to a browser here, or try from another network"
+    "this registry needs no credentials, so a proxy, a firewall or the registry may be blocking your "
+    "network. Open it in a browser, or try another network"
 )
 
 
@@ -24,16 +24,16 @@ def if_hidden(document: HttpDocument, host: Hostname, otherwise: str) -> str:
     if host.ascii in DEFAULT_REGISTRIES:
         return otherwise
     if document.credentials_sent:
-        return f"the registry may hide it from the given credentials: check what the token for {host.display} may read"
-    return f"the registry may hide it, since no credentials were sent: {how_to_give_credentials(host)}"
+        return f"if it is private, check that your token for {host.display} has read access"
+    return f"no credentials were sent. If it is private, {how_to_give_credentials(host)}"
 
 
 def if_refused(document: HttpDocument, host: Hostname) -> str:
     """Return a hint for a 401 or 403 response."""
     if document.credentials_sent:
-        return f"renew the token for {host.display}, or check what it may read"
+        return f"renew the token for {host.display}, or check its permissions"
     return REFUSED_BY_A_PUBLIC_REGISTRY if host.ascii in DEFAULT_REGISTRIES else how_to_give_credentials(host)
 
 
 def how_to_give_credentials(host: Hostname) -> str:
-    return f"add a credentials block for {host.display} to the CLI configuration, or set its TF_TOKEN_… variable"
+    return f"add a `credentials` block for {host.display} to the CLI configuration, or set its `TF_TOKEN_*` variable"

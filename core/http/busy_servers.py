@@ -16,7 +16,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.urls import host_of
 
 _LIMITED: Final = Hint(
-    "the server limits how often it is asked: try again after a while, or ask less at once with --jobs",
+    "the server is rate limiting requests. Try again later, or lower `--jobs`",
     Action.REDUCE_JOBS,
 )
 
@@ -33,14 +33,14 @@ async def busy_server(
         async with watch.running():
             server_message = words_in(await some_body(reply, stage), secrets=secrets, status=status)
     delay = pause_asked(reply.response.headers, now)
-    delay_note = f" and asks to wait {delay:.0f} seconds" if delay else ""
+    delay_note = f" (retry after {delay:.0f} seconds)" if delay else ""
     error = NoAnswerError(
-        f"{host_of(reply.url)} answered {status} {phrase(status)}".rstrip() + delay_note + quoted(server_message),
+        f"{host_of(reply.url)} returned {status} {phrase(status)}".rstrip() + delay_note + quoted(server_message),
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
         hint=_LIMITED
         if limits_requests(status, reply.response.headers)
-        else "the server is overloaded or broken; try later",
+        else "the server is overloaded or failing. Try again later",
     ).with_response(status=status, host=host_of(reply.url), server_message=server_message)
     return Retry(error=error, after=None if delay is None else min(delay, LONGEST_WAIT))
 

@@ -287,7 +287,7 @@ class HttpClient:
     @property
     def _client_in_use(self) -> httpx.AsyncClient:
         if self._opened is None:
-            raise RuntimeError("an HTTP client is used outside its async with")
+            raise RuntimeError("HttpClient must be used inside `async with`")
         return self._opened
 
     def _retries(self, retries: int | None) -> int:
@@ -308,17 +308,17 @@ class HttpClient:
         initial_url = first_url(url, stage=stage, insecure_hosts=self.settings.insecure_http_hosts)
         if self.tape.replays:
             raise NoAnswerError(
-                f"{redacted(initial_url)} is not in the evidence, and nobody is asked",
+                f"the evidence bundle has no response for {redacted(initial_url)}",
                 stage=stage,
                 code=ProblemCode.NOT_IN_EVIDENCE,
-                hint="make the evidence anew, with the same options",
+                hint="record the evidence bundle again with the same options",
             )
         if self.settings.offline:
             raise NoAnswerError(
-                f"{redacted(initial_url)} was not asked, because of --offline",
+                f"skipped {redacted(initial_url)} because of `--offline`",
                 stage=stage,
                 code=ProblemCode.OFFLINE,
-                hint=Hint("leave --offline out to have it asked", Action.QUERY_ONLINE),
+                hint=Hint("run again without `--offline`", Action.QUERY_ONLINE),
             )
         self._secrets |= unmistakable(secrets_of(headers))
         return HttpRequest(

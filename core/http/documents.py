@@ -104,24 +104,24 @@ def _check_type(
         return
     expected = " or ".join(sorted(content_types))
     raise BadAnswerError(
-        f"{redacted(reply.url)} answered with the content type “{header[:_LONGEST_HEADER]}” instead of {expected}"
+        f"{redacted(reply.url)} returned content type “{header[:_LONGEST_HEADER]}”, expected {expected}"
         if header
-        else f"{redacted(reply.url)} answered without a content type; it should be {expected}",
+        else f"{redacted(reply.url)} returned no content type, expected {expected}",
         stage=stage,
         code=ProblemCode.CONTENT_TYPE,
-        hint="a proxy or a login page probably answered in its place"
+        hint="check whether a proxy or login page is intercepting the request"
         if media_type(header) == "text/html"
-        else "look at what is given out there; ask who runs the server to name the right content type",
+        else "check the URL, or ask the server's administrator to fix the Content-Type header",
     )
 
 
 async def _whole_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
     url = redacted(reply.url)
     size_error = BadAnswerError(
-        f"{url} answered with more than {limit} bytes, which is the limit",
+        f"the response from {url} exceeds the limit of {limit} bytes",
         stage=stage,
         code=ProblemCode.TOO_LARGE,
-        hint="such a document usually has a few kilobytes; look at what is given out there",
+        hint="check what the URL serves. This document is normally a few kilobytes",
     )
     body = bytearray()
     budget = current_allowance()
@@ -135,9 +135,9 @@ async def _whole_body(reply: HttpResponse, stage: Stage, limit: int) -> bytes:
                 if len(body) > limit:
                     raise size_error
     except EncodedEndError as error:
-        raise BadAnswerError(f"{url} answered with {error}", stage=stage, code=ProblemCode.SHORT_BODY) from error
+        raise BadAnswerError(f"{url} returned {error}", stage=stage, code=ProblemCode.SHORT_BODY) from error
     except EncodingError as error:
-        raise BadAnswerError(f"{url} answered with {error}", stage=stage, code=ProblemCode.CONTENT_ENCODING) from error
+        raise BadAnswerError(f"{url} returned {error}", stage=stage, code=ProblemCode.CONTENT_ENCODING) from error
     return bytes(body)
 
 

@@ -42,25 +42,27 @@ _STRONG_TAG: Final = re.compile(r'"[\x21\x23-\x7e]{1,200}"\Z')
 
 def unsuccessful(stream: PackageStream, stage: Stage) -> SourceError:
     """Build the default error for a download whose status is not 200."""
-    message = f"{stream.url} answered {stream.status} {phrase(stream.status)}".rstrip() + quoted(stream.said)
+    message = f"{stream.url} returned {stream.status} {phrase(stream.status)}".rstrip() + quoted(stream.said)
     if stream.status in _NO_ACCESS:
         return NoAnswerError(
             message,
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
-            hint="If the download needs a password, check the host's entry in ~/.netrc (or $NETRC). OpenTofu does not"
-            " use that file for providers and needs a URL that works without credentials.",
+            hint="if the download needs a password, check the host's entry in `~/.netrc` (or `$NETRC`). OpenTofu "
+            "does not use that file for providers and needs a URL that works without credentials",
         )
     if stream.status == _PROXY:
-        hint = "write the proxy's user name and password into HTTPS_PROXY or HTTP_PROXY"
+        hint = "add the proxy's username and password to `HTTPS_PROXY` or `HTTP_PROXY`"
         return NoAnswerError(message, stage=stage, code=ProblemCode.HTTP_STATUS, hint=hint)
     if stream.status >= 500:
-        return NoAnswerError(message, stage=stage, code=ProblemCode.HTTP_STATUS, hint="the server is broken; try later")
+        return NoAnswerError(
+            message, stage=stage, code=ProblemCode.HTTP_STATUS, hint="the server is failing. Try again later"
+        )
     return BadAnswerError(
         message,
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
-        hint="the source names a package that its server does not give out; ask who runs the source",
+        hint="ask the registry or mirror administrator to fix the package's download URL",
     )
 
 
@@ -202,10 +204,10 @@ class _Transfer:
 
 def _not_continued(stream: PackageStream, stage: Stage) -> SourceError:
     return BadAnswerError(
-        f"{stream.url} did not go on with the package where it broke off",
+        f"cannot resume the interrupted download of {stream.url}",
         stage=stage,
         code=ProblemCode.NOT_CONTINUED,
-        hint="try again; the package may have been replaced meanwhile",
+        hint="try again. The package may have been replaced during the download",
     )
 
 

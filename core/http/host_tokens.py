@@ -44,10 +44,10 @@ class HostTokens:
             return None  # like Terraform, defer the error until after service discovery
         if token is not None and not (token.isascii() and token.isprintable()):
             raise NoAnswerError(
-                f"the token for {host} holds characters that cannot be sent",
+                f"the token for {host} contains characters that are invalid in an HTTP header",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_UNUSABLE,
-                hint="look for a line end or a quotation mark in the credentials",
+                hint="check the token for a stray newline or quotation mark",
             )
         self._known[host] = token
         return token

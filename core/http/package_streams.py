@@ -122,14 +122,16 @@ async def _chunks(
                 arrived(received)
                 yield chunk
                 if loop.time() > deadline:
-                    raise _given_up(reply, stage, f"did not come to its end in {settings.package_timeout:g} seconds")
+                    raise _given_up(
+                        reply, stage, f"did not finish downloading within {settings.package_timeout:g} seconds"
+                    )
     except EncodedEndError as error:
         raise BadAnswerError(
-            f"{redacted(reply.url)} answered with {error}", stage=stage, code=ProblemCode.SHORT_BODY
+            f"{redacted(reply.url)} returned {error}", stage=stage, code=ProblemCode.SHORT_BODY
         ) from error
     except EncodingError as error:
         raise BadAnswerError(
-            f"{redacted(reply.url)} answered with {error}", stage=stage, code=ProblemCode.CONTENT_ENCODING
+            f"{redacted(reply.url)} returned {error}", stage=stage, code=ProblemCode.CONTENT_ENCODING
         ) from error
     except (httpx.TransportError, OSError) as error:
         raise explain_transport_error(error, host=host_of(reply.url), in_body=True).error(stage, error) from error
@@ -137,7 +139,7 @@ async def _chunks(
 
 def _too_slow(settings: HttpSettings) -> str:
     min_bytes, seconds = settings.package_least, settings.package_window
-    return f"sent fewer than {min_bytes} bytes in {seconds:g} seconds, which is the lowest rate for a package"
+    return f"is downloading too slowly (less than {min_bytes} bytes in {seconds:g} seconds)"
 
 
 def _given_up(reply: HttpResponse, stage: Stage, what: str) -> NoAnswerError:
@@ -146,7 +148,7 @@ def _given_up(reply: HttpResponse, stage: Stage, what: str) -> NoAnswerError:
         f"{redacted(reply.url)} {what}",
         stage=stage,
         code=ProblemCode.TOO_SLOW,
-        hint="the server or the line to it is overloaded, or somebody holds the package back; try later",
+        hint="try again later. The server or network may be overloaded, or the download may be throttled",
     )
 
 

@@ -82,10 +82,10 @@ class PoliteSlots:
         name = host_of(url)
         if self.allowed and name not in self.allowed:
             raise NoAnswerError(
-                f"{name} is not among the hosts that may be asked",
+                f"{name} is not an allowed host",
                 stage=Stage.PACKAGE,
                 code=ProblemCode.REDIRECT_REFUSED,
-                hint="name it with --host",
+                hint=f"allow it with `--host {name}`",
             )
         host = self._host(name)
         async with host.slots:
@@ -98,10 +98,11 @@ class PoliteSlots:
             while (wait := host.open_from - clock()) > 0:
                 if wait > self.limits.patience:
                     raise NoAnswerError(
-                        f"{name} asks to be left alone for {wait:.0f} seconds more",
+                        f"requests to {name} are paused for another {wait:.0f} seconds after rate limiting "
+                        "or repeated errors",
                         stage=Stage.PACKAGE,
                         code=ProblemCode.HOST_PAUSED,
-                        hint="go on with the run later",
+                        hint="resume the run later",
                     )
                 await self.sleep(wait)
             start = max(clock(), host.next_start)

@@ -59,10 +59,10 @@ def check_count(seen: Sequence[str], most: int, *, stage: Stage) -> None:
     """Raise NoAnswerError if there are too many `redirects`. The URLs must already be redacted."""
     if len(seen) > most:
         raise NoAnswerError(
-            f"more than {most} redirects, the last one from {seen[-1]}",
+            f"too many redirects (more than {most}), most recently from {seen[-1]}",
             stage=stage,
             code=ProblemCode.TOO_MANY_REDIRECTS,
-            hint="the server leads in a circle; ask who runs it",
+            hint="ask the server's administrator to check for a redirect loop",
         )
 
 
@@ -81,30 +81,32 @@ def redirect_target(
     location = response.headers.get("location", "")
     if not location:
         raise BadAnswerError(
-            f"{redacted(url)} answered with a redirect ({response.status_code}) to nowhere",
+            f"{redacted(url)} returned a redirect ({response.status_code}) without a Location header",
             stage=stage,
             code=ProblemCode.REDIRECT_BROKEN,
         )
     if holds(location.partition("?")[0], secrets) and not holds(str(url), secrets):
-        raise _refused(url, "somewhere", "the URL repeats the credentials that were sent", stage)
+        raise _refused(url, "another URL", "the URL contains the request's credentials", stage)
     return redirect_url(url, location, stage=stage, insecure_hosts=insecure_hosts)
 
 
 def redirect_url(url: httpx.URL, location: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> httpx.URL:
     """Resolve `location`, which httpx has already parsed. Raises NoAnswerError if the target is forbidden."""
     if len(location) > LONGEST_URL:
-        raise _refused(url, "somewhere", f"the URL has {len(location)} characters, the limit is {LONGEST_URL}", stage)
+        raise _refused(
+            url, "another URL", f"the URL is too long ({len(location)} characters, limit {LONGEST_URL})", stage
+        )
     import httpx
 
     try:
         target = readable(joined(url, location)).copy_with(fragment=None)
     except (httpx.InvalidURL, ValueError):
-        raise _refused(url, "somewhere", "the URL cannot be read", stage) from None
+        raise _refused(url, "another URL", "the URL is invalid", stage) from None
     reason = objection(target, insecure_hosts)
     if url.scheme == "https" and target.scheme == "http":
-        reason = "it leads from https to plain http"
+        reason = "it downgrades HTTPS to HTTP"
     elif not reason and is_inside(target.host) and not is_inside(url.host):
-        reason = "it leads to an address inside this machine or its network link"
+        reason = "the target is a loopback or link-local address"
     if reason:
         raise _refused(url, redacted(target), reason, stage)
     return target
@@ -113,17 +115,17 @@ def redirect_url(url: httpx.URL, location: str, *, stage: Stage, insecure_hosts:
 def unreadable_target(url: httpx.URL, stage: Stage) -> SourceError:
     """Build the error for a Location header that httpx cannot parse."""
     return NoAnswerError(
-        f"the redirect from {redacted(url)} is refused: where it leads cannot be read",
+        f"refusing to follow the redirect from {redacted(url)}: the target URL is invalid",
         stage=stage,
         code=ProblemCode.REDIRECT_REFUSED,
-        hint="tell whoever runs the server",
+        hint="report this to the server's administrator",
     )
 
 
 def _refused(url: httpx.URL, target: str, reason: str, stage: Stage) -> SourceError:
     return NoAnswerError(
-        f"the redirect from {redacted(url)} to {target} is refused: {reason}",
+        f"refusing to follow the redirect from {redacted(url)} to {target}: {reason}",
         stage=stage,
         code=ProblemCode.REDIRECT_REFUSED,
-        hint="name the right address in the configuration, or tell whoever runs the server",
+        hint="correct the URL in your configuration, or contact the server's administrator",
     )

@@ -20,7 +20,7 @@ _MOST: Final = 5
 _UNMISTAKABLE: Final = 16
 """Tokens are longer than this."""
 _PARTS: Final = ("code", "title", "detail", "message")
-WITHHELD: Final = "(words that held the credentials that were sent)"
+WITHHELD: Final = "(redacted because it contained the request's credentials)"
 _USER: Final = LatePattern(r"(?<=://)[^\s/?#@]*@")
 _QUERY: Final = LatePattern(r"[?#]\S*=\S*")
 
@@ -72,7 +72,7 @@ def holds(text: str, secrets: Collection[str]) -> bool:
 
 def quoted(words: str) -> str:
     """Format the server's message, if any, as a suffix for an error."""
-    return f"; the server says “{words}”" if words else ""
+    return f" (server message: “{words}”)" if words else ""
 
 
 def beyond_not_found(words: str) -> str:

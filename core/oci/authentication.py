@@ -29,7 +29,9 @@ NOT_ASKED: Final = "recorded evidence, nobody was asked"
 CATALOG_SCOPE: Final = "registry:catalog:*"
 _EXTRA_READ_ACTIONS: Final = frozenset({"metadata_read", "content_read", "read", "list"})
 """Read-only actions that a challenge may add to `pull`. Azure requires `metadata_read` to list tags."""
-_CONFIGURE: Final = "add an oci_credentials block for {domain} to the CLI configuration, or log in to the registry"
+_CONFIGURE: Final = (
+    "add an `oci_credentials` block for {domain} to the CLI configuration, or run `docker login {domain}`"
+)
 
 
 def pull_scope(path: str) -> str:
@@ -176,14 +178,14 @@ class Access:
 
     def _realm(self, challenge: Challenge, stage: Stage) -> httpx.URL:
         realm = realm_url(challenge.parameters.get("realm", ""))
-        violation = "it is no URL" if realm is None else realm_objection(realm, self.base)
+        violation = "its URL is invalid" if realm is None else realm_objection(realm, self.base)
         if realm is None or violation:
             display_url = "" if realm is None else f" “{redacted(realm)}”"
             raise NoAnswerError(
-                f"{self.repository.domain} sends us to the token server{display_url}, which is refused: {violation}",
+                f"refusing to use the token server{display_url} specified by {self.repository.domain}: {violation}",
                 stage=stage,
                 code=ProblemCode.TOKEN_REALM_REFUSED,
-                hint="whoever runs the registry has to name a token server that can be asked safely",
+                hint="ask the registry's administrator to configure a secure token server URL",
             )
         return realm
 
@@ -197,7 +199,8 @@ class Access:
                 f"{domain} rejected the given authentication credentials ({status}) for “{self.scope}”: {said}",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REJECTED,
-                hint=f"look whether what is in {self._sent_from} may read {self.repository.path or 'its list'}",
+                hint=f"check that the credentials in {self._sent_from} can read "
+                f"{self.repository.path or 'the catalog'}",
             )
         return NoAnswerError(
             f"{domain} requires authentication credentials ({status}) for “{self.scope}”: {said}",
@@ -209,20 +212,20 @@ class Access:
     def _how_to_configure(self) -> str:
         if self.repository.domain != self.repository.host:
             return (
-                f"{self.repository.domain} is asked at {self.repository.host}, and the clients send no credentials"
-                f" there; write {self.repository.host} in the template and in the credentials"
+                f"use {self.repository.host} in `repository_template` and in your credentials. OpenTofu "
+                f"sends requests for {self.repository.domain} to that host without credentials"
             )
         return _CONFIGURE.format(domain=self.repository.domain)
 
     def _withheld(self, said: str, stage: Stage) -> SourceError:
         origin = "" if self._credential is None else f" from {self._credential.origin}"
         return NoAnswerError(
-            f"the token server of {self.repository.domain} is {self._withheld_from}, which is another host, so the"
-            f" credentials{origin} were not sent there; without them, {said}",
+            f"the credentials{origin} were not sent because {self.repository.domain} uses a token server on "
+            f"another host, {self._withheld_from}. Anonymous access failed: {said}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_WITHHELD,
             hint=Hint(
-                f"if {self._withheld_from} is to see them, name it: --token-host {self._withheld_from}",
+                f"if you trust that host with your credentials, pass `--token-host {self._withheld_from}`",
                 Action.ALLOW_TOKEN_HOST,
                 host=self._withheld_from,
             ),
@@ -232,13 +235,13 @@ class Access:
         domain = self.repository.domain
         if credential is None:
             return NoAnswerError(
-                f"{domain} requires a user name and a password, and there are none for it",
+                f"{domain} requires a username and password, but none are configured",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REQUIRED,
                 hint=self._how_to_configure(),
             )
         return NoAnswerError(
-            f"{domain} requires a user name and a password, but {credential.origin} holds an access token",
+            f"{domain} requires a username and password, but {credential.origin} contains an access token",
             stage=stage,
             code=ProblemCode.CREDENTIALS_UNUSABLE,
             hint=_CONFIGURE.format(domain=domain),
@@ -246,19 +249,19 @@ class Access:
 
     def _no_way_in(self, offered: tuple[Challenge, ...], stage: Stage) -> SourceError:
         schemes = ", ".join(f"“{challenge.scheme[:40]}”" for challenge in offered)
-        detail = f"only knows {schemes}" if schemes else "does not say how"
+        detail = f"offers only unsupported schemes: {schemes}" if schemes else "did not specify a scheme"
         return NoAnswerError(
             f"{self.repository.domain} requires authentication (401), but {detail}",
             stage=stage,
             code=ProblemCode.AUTHENTICATION_UNKNOWN,
-            hint="registries ask for Basic or Bearer; a proxy may answer in its place",
+            hint="check whether a proxy is intercepting the request. Registries use Basic or Bearer authentication",
         )
 
     def _check_sendable(self, credential: OciCredential, stage: Stage) -> None:
         if not (credential.access_token.isascii() and credential.access_token.isprintable()):
             raise NoAnswerError(
-                f"the access token in {credential.origin} holds characters that cannot be sent",
+                f"the access token in {credential.origin} contains characters that are invalid in an HTTP header",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_UNUSABLE,
-                hint="look for a line end or a quotation mark in it",
+                hint="check the token for a stray newline or quotation mark",
             )

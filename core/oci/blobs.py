@@ -45,7 +45,7 @@ class _ChallengedError(NoAnswerError):
     """A blob request returned 401."""
 
     def __init__(self, stream: PackageStream, stage: Stage) -> None:
-        super().__init__(f"{stream.url} answered 401", stage=stage, code=ProblemCode.CHALLENGED)
+        super().__init__(f"{stream.url} returned 401", stage=stage, code=ProblemCode.CHALLENGED)
         self.challenge = stream.headers.get("www-authenticate", "")
         self.own = not stream.redirects
         self.url = stream.url
@@ -132,22 +132,25 @@ class Blobs:
             return self._access.refusal(403, detail, stage=stage)
         if stream.status in {404, 410}:
             return BadAnswerError(
-                f"{self._access.repository} names a blob that its registry does not have: {detail}",
+                f"{self._access.repository} references a blob that is missing from the registry: {detail}",
                 stage=stage,
                 code=ProblemCode.HTTP_STATUS,
-                hint="the registry is incomplete; ask who runs it",
+                hint="ask the registry's administrator to push the artifact again",
             )
         return NoAnswerError(
-            detail, stage=stage, code=ProblemCode.HTTP_STATUS, hint="try later, or tell whoever runs the registry"
+            detail,
+            stage=stage,
+            code=ProblemCode.HTTP_STATUS,
+            hint="try again later, or contact the registry's administrator",
         )
 
     def _refused_elsewhere(self, error: _ChallengedError) -> SourceError:
         return NoAnswerError(
-            f"{self._access.repository.domain} leads to another place for a blob, and {error.message} there;"
-            " credentials for the registry are for nobody else",
+            f"{self._access.repository.domain} redirected a blob download, and {error.message}. Registry "
+            "credentials are not forwarded to other hosts",
             stage=Stage.PACKAGE,
             code=ProblemCode.HTTP_STATUS,
-            hint="tell whoever runs the registry",
+            hint="report this to the registry's administrator",
         )
 
     async def read_small(
@@ -160,7 +163,7 @@ class Blobs:
         digest = self._digest(descriptor, stage)
         if descriptor.size > limit:
             raise BadAnswerError(
-                f"a configuration in {self._access.repository} has {descriptor.size} bytes; the limit is {limit}",
+                f"a config blob in {self._access.repository} is too large ({descriptor.size} bytes, limit {limit})",
                 stage=stage,
                 code=ProblemCode.TOO_LARGE,
             )
@@ -169,10 +172,10 @@ class Blobs:
             raise unsuccessful(document, self._access, stage=stage)
         if len(document.body) != descriptor.size or Digest.of(document.body, digest.algorithm) != digest:
             raise BadAnswerError(
-                f"{self._access.repository}: the content of the blob {digest} does not match its digest or its size",
+                f"{self._access.repository}: digest or size mismatch for blob {digest}",
                 stage=stage,
                 code=ProblemCode.DIGEST_MISMATCH,
-                hint="do not use this registry before somebody has found out who changed its answer",
+                hint="do not use this registry until you know why the content changed",
             )
         return document.body
 
@@ -184,7 +187,7 @@ class Blobs:
             return Digest.parse(descriptor.digest)
         except ValueError as error:
             raise BadAnswerError(
-                f"{self._access.repository} names a blob by something that cannot be used: {error}",
+                f"{self._access.repository} references a blob by an invalid or unsupported digest: {error}",
                 stage=stage,
                 code=ProblemCode.DIGEST_UNSUPPORTED,
             ) from error

@@ -39,7 +39,7 @@ async def list_repositories(registries: Registries, domain: str) -> tuple[str, .
         paths.update(dict.fromkeys(name for name in _names_of(document, access) if len(name) <= MAX_NAME))
         if len(paths) > MAX_REPOSITORIES:
             raise BadAnswerError(
-                f"{domain} names more than {MAX_REPOSITORIES} repositories, which is the limit",
+                f"the catalog of {domain} exceeds the limit of {MAX_REPOSITORIES} repositories",
                 stage=Stage.DISCOVERY,
                 code=ProblemCode.TOO_MANY_REPOSITORIES,
             )
@@ -51,7 +51,7 @@ async def list_repositories(registries: Registries, domain: str) -> tuple[str, .
 def _names_of(document: HttpDocument, access: Access) -> list[str]:
     if document.status in _NOT_OFFERED:
         raise NotThereError(
-            f"{access.repository.domain} does not offer a list of its repositories: {status_in_words(document)}",
+            f"{access.repository.domain} does not support listing repositories: {status_in_words(document)}",
             stage=Stage.DISCOVERY,
         )
     if document.status != 200:
@@ -60,7 +60,7 @@ def _names_of(document: HttpDocument, access: Access) -> list[str]:
         return read_json(document.body, _Page).repositories
     except BodyError as error:
         raise BadAnswerError(
-            f"what {redacted(document.url)} answered {error}", stage=Stage.DISCOVERY, code=ProblemCode.UNUSABLE_JSON
+            f"the response from {redacted(document.url)} {error}", stage=Stage.DISCOVERY, code=ProblemCode.UNUSABLE_JSON
         ) from error
 
 
@@ -73,11 +73,11 @@ async def fitting_repositories(registries: Registries, names: RepositoryNames) -
         domain = registry_of(names)
     except InputError as error:
         raise NotThereError(
-            f"there is no registry to list: {error.message}", stage=Stage.DISCOVERY, hint=error.hint
+            f"cannot determine which registry to list: {error.message}", stage=Stage.DISCOVERY, hint=error.hint
         ) from error
     if domain is None:
         raise NotThereError(
-            f"the template {names.text} leads to a registry for each provider, so there is no one registry to list",
+            f"cannot list repositories: the registry in template {names.text} depends on the provider",
             stage=Stage.DISCOVERY,
         )
     paths = fitting(names, await list_repositories(registries, domain))

@@ -32,5 +32,5 @@ class OciCredentialsLookup(Protocol):
 class NoCredentials:
     """A lookup that never finds credentials."""
 
-    def lookup(self, domain: str, repository: str) -> OciCredential | None:  # noqa: ARG002 - the protocol's
+    def lookup(self, domain: str, repository: str) -> OciCredential | None:  # noqa: ARG002 - required by the interface
         return None

@@ -76,10 +76,10 @@ class _Platform(msgspec.Struct):
 
 
 class _Descriptor(msgspec.Struct):
-    mediaType: str = ""  # noqa: N815 - the protocol's
+    mediaType: str = ""  # noqa: N815 - JSON field name
     digest: str = ""
     size: int = 0
-    artifactType: str = ""  # noqa: N815 - the protocol's
+    artifactType: str = ""  # noqa: N815 - JSON field name
     platform: _Platform | None = None
     urls: list[str] = []
     annotations: dict[str, str] = {}
@@ -89,9 +89,9 @@ class _Descriptor(msgspec.Struct):
 class _Manifest(msgspec.Struct):
     """Unused fields are declared because OpenTofu rejects a manifest in which they have the wrong type."""
 
-    schemaVersion: int = 0  # noqa: N815 - the protocol's
-    mediaType: str = ""  # noqa: N815 - the protocol's
-    artifactType: str = ""  # noqa: N815 - the protocol's
+    schemaVersion: int = 0  # noqa: N815 - JSON field name
+    mediaType: str = ""  # noqa: N815 - JSON field name
+    artifactType: str = ""  # noqa: N815 - JSON field name
     manifests: list[_Descriptor] = []
     config: _Descriptor | None = None
     layers: list[_Descriptor] = []
@@ -130,7 +130,7 @@ def read_index(body: bytes) -> IndexDocument:
     """Parse an index manifest. Raises BodyError for anything else."""
     manifest = read_json(body, _Manifest, whole=True)
     if not manifest.manifests and (manifest.layers or manifest.config):
-        raise BodyError("is an image manifest where an index manifest should be")
+        raise BodyError("is an image manifest, but an index manifest was expected")
     _limit(manifest, manifest.manifests, "manifests")
     return IndexDocument(
         media_type=manifest.mediaType,
@@ -143,7 +143,7 @@ def read_image(body: bytes) -> ImageDocument:
     """Parse an image manifest. Raises BodyError for anything else."""
     manifest = read_json(body, _Manifest, whole=True)
     if manifest.manifests and not manifest.layers:
-        raise BodyError("is an index manifest where an image manifest should be")
+        raise BodyError("is an index manifest, but an image manifest was expected")
     _limit(manifest, manifest.layers, "layers")
     return ImageDocument(
         media_type=manifest.mediaType,
@@ -160,7 +160,7 @@ def read_config(body: bytes) -> ImageConfig:
     labels = {} if config.config is None else config.config.Labels
     diff_ids = [] if config.rootfs is None else config.rootfs.diff_ids
     if len(diff_ids) > MAX_ENTRIES or len(labels) > MAX_ENTRIES:
-        raise BodyError(f"has more than {MAX_ENTRIES} layers or labels, which is the limit")
+        raise BodyError(f"exceeds the limit of {MAX_ENTRIES} layers or labels")
     target = TargetPlatform(os=config.os, architecture=config.architecture, os_version="", variant="")
     return ImageConfig(
         platform=target.platform,
@@ -174,9 +174,9 @@ def _descriptor(written: _Descriptor) -> Descriptor:
     texts = [written.mediaType, written.digest, written.artifactType]
     texts += [] if platform is None else [platform.os, platform.architecture, platform.os_version, platform.variant]
     if max(map(len, texts)) > MAX_TEXT:
-        raise BodyError(f"has a text of more than {MAX_TEXT} characters")
+        raise BodyError(f"contains a string longer than {MAX_TEXT} characters")
     if not 0 <= written.size <= MAX_SIZE:
-        raise BodyError(f"says that something has {written.size} bytes")
+        raise BodyError(f"declares an invalid size of {written.size} bytes")
     return Descriptor(
         media_type=written.mediaType,
         digest=written.digest,
@@ -204,4 +204,4 @@ def _limit(manifest: _Manifest, entries: list[_Descriptor], what: str) -> None:
     if len(entries) > MAX_ENTRIES:
         raise BodyError(f"has {len(entries)} {what}; the limit is {MAX_ENTRIES}")
     if max(len(manifest.mediaType), len(manifest.artifactType)) > MAX_TEXT:
-        raise BodyError(f"has a text of more than {MAX_TEXT} characters")
+        raise BodyError(f"contains a string longer than {MAX_TEXT} characters")

@@ -49,7 +49,7 @@ def status_in_words(document: HttpDocument) -> str:
 
 def sentence(url: str, status: int, said: str) -> str:
     """Describe a response for an error message. The arguments must already be redacted."""
-    return f"{url} answered {status} {phrase(status)}".rstrip() + quoted(said)
+    return f"{url} returned {status} {phrase(status)}".rstrip() + quoted(said)
 
 
 def is_not_found(document: HttpDocument) -> bool:

@@ -27,7 +27,7 @@ from lockwarden.core.values.oci_references import Digest
 MAX_LAYERS: Final = 127
 """The limit in container runtimes."""
 _READ: Final = 64 * 1024
-_HINT: Final = "ask who made this image"
+_HINT: Final = "contact the image's publisher"
 _OVER_BUDGET: Final = {OddityCode.RATIO: ArchiveFault.RATIO, OddityCode.TOO_LARGE: ArchiveFault.TOO_LARGE}
 
 
@@ -67,14 +67,12 @@ def inspect_layers(
         return facts_of(tree)
     except MemberError as error:
         raise ArchiveError(
-            f"a layer cannot be read: {error.message}", code=_OVER_BUDGET[error.code], hint=_HINT
+            f"cannot read an image layer: {error.message}", code=_OVER_BUDGET[error.code], hint=_HINT
         ) from error
     except ReadingStoppedError as error:
-        raise ArchiveError(
-            "it was not hashed to its end, because that was called off", code=ArchiveFault.STOPPED
-        ) from error
+        raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED) from error
     except OSError as error:
-        raise ArchiveError(f"a layer cannot be read: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
+        raise ArchiveError(f"cannot read an image layer: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
 
 
 @dataclass(kw_only=True)
@@ -90,9 +88,9 @@ class _Room:
         self.members -= 1
         self.names -= len(entry.name) + len(entry.target)
         if self.members < 0 or self.names < 0:
-            quantity = "more entries" if self.members < 0 else "longer names together"
+            quantity = "number of entries" if self.members < 0 else "total length of file names"
             raise ArchiveError(
-                f"the image holds {quantity} than the limit", code=ArchiveFault.TOO_MANY_MEMBERS, hint=_HINT
+                f"the {quantity} in the image exceeds the limit", code=ArchiveFault.TOO_MANY_MEMBERS, hint=_HINT
             )
 
 
@@ -135,13 +133,13 @@ class _LayerBytes:
             pass
         if self._stored.hexdigest() != self._layer.digest.value:
             raise ArchiveError(
-                f"a layer does not have the digest {self._layer.digest} by which it is named",
+                f"digest mismatch for layer {self._layer.digest}",
                 code=ArchiveFault.DIGEST_MISMATCH,
-                hint="do not use this registry before somebody has found out who changed its answer",
+                hint="do not use this registry until you know why the content changed",
             )
         if self._layer.diff_id is not None and self._plain.hexdigest() != self._layer.diff_id.value:
             raise ArchiveError(
-                "a layer does not decompress to what the image's configuration says",
+                "a decompressed layer does not match its diff ID in the image config",
                 code=ArchiveFault.WRONG_DATA,
                 hint=_HINT,
             )

@@ -65,17 +65,17 @@ class Manifests:
         if document.status == 404:
             raise NotThereError(f"{self._access.repository} has no tag {tag}", stage=stage)
         if document.status in _HEAD_REFUSED:
-            return await self._by_content(tag, f"the registry answers {document.status} to a HEAD request", stage)
+            return await self._by_content(tag, f"the registry returned {document.status} for a HEAD request", stage)
         if document.status != 200:
             raise unsuccessful(document, self._access, stage=stage)
         digest = document.headers.get(_DIGEST_HEADER, "")
         length = document.headers.get("content-length", "")
         if not digest:
-            return await self._by_content(tag, "the registry's answer has no Docker-Content-Digest header", stage)
+            return await self._by_content(tag, "the registry's response has no Docker-Content-Digest header", stage)
         if not document.media_type:
-            return await self._by_content(tag, "the registry's answer has no Content-Type header", stage)
+            return await self._by_content(tag, "the registry's response has no Content-Type header", stage)
         if not (length.isascii() and length.isdigit() and len(length) < 19):
-            return await self._by_content(tag, "the registry's answer has no Content-Length header", stage)
+            return await self._by_content(tag, "the registry's response has no Content-Length header", stage)
         return ResolvedTag(media_type=document.media_type, digest=self._digest(digest, stage), size=int(length))
 
     async def _by_content(self, tag: str, why: str, stage: Stage) -> ResolvedTag:
@@ -98,7 +98,7 @@ class Manifests:
             digest=digest,
             size=len(document.body),
             content=manifest,
-            client_refusal=f"the client cannot resolve the tag {tag}: {why}",
+            client_refusal=f"OpenTofu cannot resolve tag {tag}: {why}",
         )
 
     async def get(self, descriptor: Descriptor, *, stage: Stage) -> Manifest:
@@ -110,11 +110,11 @@ class Manifests:
         digest = self._digest(descriptor.digest, stage)
         if descriptor.size > MAX_MANIFEST:
             raise BadAnswerError(
-                f"the manifest {digest} in {self._access.repository} has {descriptor.size} bytes, which exceeds the"
-                " client's size limit of 4 MiB",
+                f"manifest {digest} in {self._access.repository} is {descriptor.size} bytes, which exceeds "
+                "OpenTofu's size limit of 4 MiB",
                 stage=stage,
                 code=ProblemCode.TOO_LARGE,
-                hint="a real manifest has a few thousand bytes; ask who made this one",
+                hint="contact the publisher. A manifest is normally a few kilobytes",
             )
         document = await self._ask(str(digest), descriptor.media_type or ACCEPTED, stage=stage)
         if document.status != 200:
@@ -153,7 +153,7 @@ class Manifests:
             return Digest.parse(text)
         except ValueError as error:
             raise BadAnswerError(
-                f"{self._access.repository} names a manifest by something that cannot be used: {error}",
+                f"{self._access.repository} references a manifest by an invalid or unsupported digest: {error}",
                 stage=stage,
                 code=ProblemCode.DIGEST_UNSUPPORTED,
             ) from error
@@ -162,22 +162,22 @@ class Manifests:
         if document.media_type == media_type(descriptor.media_type):
             return
         raise BadAnswerError(
-            f"{redacted(document.url)} answered with the media type “{document.content_type[:_LONGEST_TYPE]}” instead"
-            f" of “{descriptor.media_type[:_LONGEST_TYPE]}”",
+            f"{redacted(document.url)} returned media type “{document.content_type[:_LONGEST_TYPE]}”, "
+            f"expected “{descriptor.media_type[:_LONGEST_TYPE]}”",
             stage=stage,
             code=ProblemCode.CONTENT_TYPE,
-            hint="some registries and caching proxies convert manifests, which changes their digest",
+            hint="check whether the registry or a caching proxy converts manifests, which changes their digest",
         )
 
     def _check_size(self, document: HttpDocument, descriptor: Descriptor, stage: Stage) -> None:
         if len(document.body) == descriptor.size:
             return
         raise BadAnswerError(
-            f"the manifest {descriptor.digest} in {self._access.repository} should have {descriptor.size} bytes, but"
-            f" {len(document.body)} arrived",
+            f"size mismatch for manifest {descriptor.digest} in {self._access.repository}: expected "
+            f"{descriptor.size} bytes, received {len(document.body)}",
             stage=stage,
             code=ProblemCode.WRONG_SIZE,
-            hint="the registry contradicts itself, or something on the way changed its answer",
+            hint="check whether a proxy modifies responses, or contact the registry's administrator",
         )
 
     def _check_digest(self, document: HttpDocument, digest: Digest, stage: Stage) -> None:
@@ -186,7 +186,8 @@ class Manifests:
         header_digest = document.headers.get(_DIGEST_HEADER, "")
         if header_digest and header_digest != str(digest):
             raise self._mismatch(
-                f"the registry says that the manifest {digest} has the digest {header_digest[:_LONGEST_TYPE]}", stage
+                f"digest mismatch: requested manifest {digest}, but the registry reported {header_digest[:_LONGEST_TYPE]}",
+                stage,
             )
 
     def _mismatch(self, what: str, stage: Stage) -> SourceError:
@@ -194,5 +195,5 @@ class Manifests:
             f"{self._access.repository}: {what}",
             stage=stage,
             code=ProblemCode.DIGEST_MISMATCH,
-            hint="do not use this registry before somebody has found out who changed its answer",
+            hint="do not use this registry until you know why the content changed",
         )

@@ -49,10 +49,10 @@ async def each_page(
     next_url: str | None = url
     while next_url is not None:
         if next_url in seen:
-            raise _endless(next_url, "leads in a circle", ProblemCode.LINK_LOOP, stage)
+            raise _endless(next_url, "has a pagination loop", ProblemCode.LINK_LOOP, stage)
         seen.add(next_url)
         if len(seen) > most:
-            raise _endless(url, f"has more than {most} pages, which is the limit", ProblemCode.TOO_MANY_PAGES, stage)
+            raise _endless(url, f"exceeds the limit of {most} pages", ProblemCode.TOO_MANY_PAGES, stage)
         request = registries.ask(access, next_url, stage=stage, limit=limit, headers=headers)
         document = await _page(request, next_url, deadline - loop.time(), stage)
         take(document)
@@ -67,10 +67,10 @@ async def _page(asked: Awaitable[HttpDocument], url: str, seconds: float, stage:
             return await asked
     except TimeoutError as error:
         raise NoAnswerError(
-            f"the list at {redacted(url)} did not come to its end within {MAX_SECONDS:.0f} seconds",
+            f"timed out after {MAX_SECONDS:.0f} seconds while listing {redacted(url)}",
             stage=stage,
             code=ProblemCode.TIMEOUT,
-            hint="the registry is overloaded, or it gives out a list without end",
+            hint="try again later. The registry may be overloaded, or its pagination may never end",
         ) from error
 
 
@@ -84,11 +84,11 @@ def _next(document: HttpDocument, access: Access, stage: Stage) -> str | None:
     url = resolved(document.url, reference, stage=stage)
     if not access.answers_for(url) or httpx.URL(url).userinfo:
         raise BadAnswerError(
-            f"the list at {redacted(document.url)} goes on at {redacted(url)}, which is another place;"
-            " nothing was asked there",
+            f"refusing to follow a pagination link from {redacted(document.url)} to {redacted(url)}: it "
+            "leaves the registry or contains credentials",
             stage=stage,
             code=ProblemCode.LINK_ELSEWHERE,
-            hint="tell whoever runs the registry",
+            hint="report this to the registry's administrator",
         )
     return url
 
@@ -107,5 +107,8 @@ def next_link(header: str) -> str | None:
 
 def _endless(url: str, what: str, code: ProblemCode, stage: Stage) -> SourceError:
     return BadAnswerError(
-        f"the list at {redacted(url)} {what}", stage=stage, code=code, hint="tell whoever runs the registry"
+        f"the list at {redacted(url)} {what}",
+        stage=stage,
+        code=code,
+        hint="report this to the registry's administrator",
     )

@@ -52,17 +52,17 @@ def realm_objection(realm: httpx.URL, registry: httpx.URL) -> str:
     a private network.
     """
     if realm.scheme not in ("https", "http"):
-        return f"its scheme “{realm.scheme[:20]}” is not https" if realm.scheme else "it is not absolute"
+        return f"its scheme “{realm.scheme[:20]}” is not https" if realm.scheme else "its URL is not absolute"
     if not realm.host:
-        return "it names no host"
+        return "its URL has no host"
     if realm.userinfo:
-        return "it holds a user name or a password"
+        return "its URL contains a username or password"
     if realm.scheme == "http" and not (registry.scheme == "http" and is_loopback(realm.host)):
-        return "it is plain http"
+        return "it uses plain HTTP"
     if is_inside(realm.host) and not is_inside(registry.host):
-        return "it is an address inside this machine or its network link, and the registry is not"
+        return "it has a loopback or link-local address, but the registry does not"
     if _is_private(realm.host) and not (_is_private(registry.host) or is_inside(registry.host)):
-        return "it is an address of a private network, and the registry is not"
+        return "it has a private network address, but the registry does not"
     return ""
 
 

@@ -117,7 +117,7 @@ class Referrers:
             )
         except SourceError as error:
             if error.code not in _LED_AWAY:
-                gaps.append(f"{_API} of {digest} could not be asked: {error.message}")
+                gaps.append(f"cannot list the referrers of {digest}: {error.message}")
         return referrers
 
     async def _by_tag(self, digest: Digest, gaps: list[str]) -> list[_Listed]:
@@ -129,7 +129,7 @@ class Referrers:
         try:
             entries = read_index(manifest.body).manifests
         except BodyError as error:
-            gaps.append(f"what the tag {tag} leads to cannot be read: it {error}")
+            gaps.append(f"the manifest for tag {tag} {error}")
             return []
         return [_Listed(descriptor=entry, found_at=f"the tag {tag}") for entry in entries]
 
@@ -142,7 +142,7 @@ class Referrers:
         try:
             return await self._manifests.tagged(tag, accept=accept, limit=MAX_LIST, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(f"the tag {tag} could not be asked for: {error.message}")
+            gaps.append(f"cannot fetch tag {tag}: {error.message}")
             return None
 
     async def _referrer(self, listed: _Listed, digest: Digest, gaps: list[str]) -> tuple[ImageDocument, str] | None:
@@ -156,13 +156,14 @@ class Referrers:
         try:
             manifest = await self._manifests.get(descriptor, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(f"the referrer {short_digest} could not be had: {error.message}")
+            gaps.append(f"cannot fetch referrer {short_digest}: {error.message}")
             return None
         image = _image(manifest, f"{listed.found_at}, manifest {manifest.digest}", gaps)
         subject = None if image is None or image[0].subject is None else image[0].subject.digest
         if image is not None and subject != str(digest):
             gaps.append(
-                f"{short_digest} is listed for {digest} and says that it is about {(subject or 'nothing')[: _VALUE * 2]}"
+                f"{short_digest} is listed as a referrer of {digest}, but its subject is "
+                f"{(subject or 'missing')[: _VALUE * 2]}"
             )
         return image
 
@@ -191,7 +192,7 @@ class Referrers:
         try:
             return await self._blobs.read_small(layer, limit=limit)
         except SourceError as error:
-            gaps.append(f"the layer {short_digest} could not be had: {error.message}")
+            gaps.append(f"cannot fetch layer {short_digest}: {error.message}")
             return None
 
 
@@ -199,7 +200,7 @@ def _image(manifest: Manifest, found_at: str, gaps: list[str]) -> tuple[ImageDoc
     try:
         return read_image(manifest.body), found_at
     except BodyError as error:
-        gaps.append(f"{found_at} cannot be read: it {error}")
+        gaps.append(f"cannot read {found_at}: the manifest {error}")
         return None
 
 

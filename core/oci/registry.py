@@ -155,20 +155,23 @@ def unsuccessful(document: HttpDocument, access: Access, *, stage: Stage) -> Sou
     if document.status in _NO_ACCESS:
         if not access.answers_for(document.url):
             return NoAnswerError(
-                f"{access.repository.domain} leads elsewhere, and there {status_in_words(document)};"
-                " credentials for the registry are for nobody else",
+                f"{access.repository.domain} redirected the request, and {status_in_words(document)}. "
+                "Registry credentials are not forwarded to other hosts",
                 stage=stage,
                 code=ProblemCode.HTTP_STATUS,
-                hint="tell whoever runs the registry",
+                hint="report this to the registry's administrator",
             )
         return access.refusal(document.status, status_in_words(document), stage=stage)
     if 400 <= document.status < 500:
         return BadAnswerError(
-            status_in_words(document), stage=stage, code=ProblemCode.HTTP_STATUS, hint="tell whoever runs the registry"
+            status_in_words(document),
+            stage=stage,
+            code=ProblemCode.HTTP_STATUS,
+            hint="report this to the registry's administrator",
         )
     return NoAnswerError(
         status_in_words(document),
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
-        hint="look whether the address is that of an OCI registry",
+        hint="check that the address points to an OCI registry",
     ).with_response(status=document.status)

@@ -64,7 +64,7 @@ async def list_tags(registries: Registries, access: Access) -> TagList:
         tags.extend(_tags_of(document))
         if len(tags) > MAX_TAGS:
             raise BadAnswerError(
-                f"{access.repository} has more than {MAX_TAGS} tags, which is the limit",
+                f"{access.repository} exceeds the limit of {MAX_TAGS} tags",
                 stage=Stage.VERSIONS,
                 code=ProblemCode.TOO_MANY_TAGS,
             )
@@ -88,8 +88,8 @@ def _tags_of(document: HttpDocument) -> list[str]:
         return read_json(document.body, _Page).tags
     except BodyError as error:
         raise BadAnswerError(
-            f"what {redacted(document.url)} answered {error}",
+            f"the response from {redacted(document.url)} {error}",
             stage=Stage.VERSIONS,
             code=ProblemCode.UNUSABLE_JSON,
-            hint="look whether the address is that of an OCI registry; a proxy or a log-in page may answer instead",
+            hint="check the registry address, and whether a proxy or login page is intercepting the request",
         ) from error

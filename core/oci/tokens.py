@@ -89,9 +89,9 @@ async def fetch_token(
         raise _unusable(document, str(error), stage) from error
     value = body.access_token or body.token
     if not value:
-        raise _unusable(document, "holds no token", stage)
+        raise _unusable(document, "contains no token", stage)
     if len(value) > MAX_TOKEN or not (value.isascii() and value.isprintable()):
-        raise _unusable(document, "holds a token that cannot be sent", stage)
+        raise _unusable(document, "contains a token that is too long or has invalid characters", stage)
     return BearerToken(value=value, seconds=_seconds(body.expires_in))
 
 
@@ -106,31 +106,30 @@ def _refused(
     server = host_of(request.realm)
     if document.status not in _REFUSED:
         return NoAnswerError(
-            f"the token server {server} gave no token: {status_in_words(document)}",
+            f"the token server {server} did not issue a token: {status_in_words(document)}",
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
-            hint="look whether the registry's address is right; a proxy or a log-in page may answer in its place",
+            hint="check the registry address, and whether a proxy or login page is intercepting the request",
         )
     if credential is None:
         return NoAnswerError(
-            f"the token server {server} gives no token for “{request.scope}” without credentials:"
-            f" {status_in_words(document)}",
+            f"the token server {server} requires credentials for “{request.scope}”: {status_in_words(document)}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
-            hint="add an oci_credentials block to the CLI configuration, or log in to the registry",
+            hint="add an `oci_credentials` block to the CLI configuration, or log in with `docker login`",
         )
     return NoAnswerError(
         f"the token server {server} rejected the credentials for “{request.scope}”: {status_in_words(document)}",
         stage=stage,
         code=ProblemCode.CREDENTIALS_REJECTED,
-        hint=f"renew what is in {credential.origin}; a token server may want a password of its own kind",
+        hint=f"update the credentials in {credential.origin}. The server may require an access token as the password",
     )
 
 
 def _unusable(document: HttpDocument, why: str, stage: Stage) -> BadAnswerError:
     return BadAnswerError(
-        f"what the token server answered at {redacted(document.url)} {why}",
+        f"the response from token server {redacted(document.url)} {why}",
         stage=stage,
         code=ProblemCode.TOKEN_UNUSABLE,
-        hint="look whether the registry's address is right; a proxy or a log-in page may answer in its place",
+        hint="check the registry address, and whether a proxy or login page is intercepting the request",
     )

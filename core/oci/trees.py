@@ -96,7 +96,7 @@ class FileTree:
     def _add(self, path: list[bytes], entry: TarEntry) -> None:
         if not path:
             if entry.kind is not MemberKind.FOLDER:
-                raise ArchiveError("the root of the image is no folder", code=ArchiveFault.CONFLICTING_NAMES)
+                raise ArchiveError("the root of the image is not a directory", code=ArchiveFault.CONFLICTING_NAMES)
             return
         directory = self._made(path[:-1])
         name = path[-1]
@@ -121,7 +121,7 @@ class FileTree:
                 raise _through_link(path)
             if isinstance(node, _File):
                 raise ArchiveError(
-                    f"“{shown(b'/'.join(path))}” is a file and a folder", code=ArchiveFault.CONFLICTING_NAMES
+                    f"“{shown(b'/'.join(path))}” is both a file and a directory", code=ArchiveFault.CONFLICTING_NAMES
                 )
             directory = node
         return directory
@@ -132,7 +132,7 @@ class FileTree:
         node = None if directory is None or not parts else directory.children.get(parts[-1])
         if node is None or isinstance(node, _Folder):
             raise ArchiveError(
-                f"“{shown(b'/'.join(path))}” is a hard link to “{shown(target)}”, which is no file of the image",
+                f"“{shown(b'/'.join(path))}” is a hard link to “{shown(target)}”, which is not a file in the image",
                 code=ArchiveFault.BROKEN_LINK,
             )
         return node
@@ -167,7 +167,8 @@ class FileTree:
             self._steps += 1
             if self._steps > MOST_STEPS:
                 raise ArchiveError(
-                    f"its links have more than {MOST_STEPS} parts together", code=ArchiveFault.TOO_MANY_MEMBERS
+                    f"the image's symlinks exceed the limit of {MOST_STEPS} path components in total",
+                    code=ArchiveFault.TOO_MANY_MEMBERS,
                 )
             part = remaining.pop()
             if part == b"..":
@@ -178,24 +179,23 @@ class FileTree:
             node = stack[-1].children.get(part)
             match node:
                 case None:
-                    raise ArchiveError(f"“{_shown(path)}” is a link that leads nowhere", code=ArchiveFault.BROKEN_LINK)
+                    raise ArchiveError(f"“{_shown(path)}” is a broken symlink", code=ArchiveFault.BROKEN_LINK)
                 case _File() if not remaining:
                     return node.digest
                 case _File():
-                    raise ArchiveError(f"“{_shown(path)}” is a link that leads nowhere", code=ArchiveFault.BROKEN_LINK)
+                    raise ArchiveError(f"“{_shown(path)}” is a broken symlink", code=ArchiveFault.BROKEN_LINK)
                 case _Folder():
                     stack.append(node)
                 case _Link():
                     links += 1
                     if links > _MOST_LINKS:
-                        raise ArchiveError(
-                            f"“{_shown(path)}” is a link that leads in a circle", code=ArchiveFault.BROKEN_LINK
-                        )
+                        raise ArchiveError(f"“{_shown(path)}” is a symlink loop", code=ArchiveFault.BROKEN_LINK)
                     remaining += _link_parts(path, node)[::-1]
                 case _:
                     assert_never(node)
         raise ArchiveError(
-            f"“{_shown(path)}” is a link to a folder, which the clients cannot hash", code=ArchiveFault.LINK_TO_FOLDER
+            f"“{_shown(path)}” is a symlink to a directory, which Terraform and OpenTofu cannot hash",
+            code=ArchiveFault.LINK_TO_FOLDER,
         )
 
 
@@ -214,7 +214,8 @@ def facts_of(tree: FileTree) -> TreeFacts:
     for name, _ in files:
         if b"\n" in name:
             raise ArchiveError(
-                f"“{shown(name)}” has a line feed, which no h1 can list", code=ArchiveFault.LINE_FEED_IN_NAME
+                f"cannot compute an h1 hash: the file name “{shown(name)}” contains a newline",
+                code=ArchiveFault.LINE_FEED_IN_NAME,
             )
     prefix = PROVIDER_PREFIX.encode()
     executables = sorted(name for name, _ in files if name.startswith(prefix) and b"/" not in name)
@@ -230,7 +231,7 @@ def _parts(name: bytes) -> list[bytes]:
     path = clean_name(name)
     parts = path.split(b"/") if path else []
     if b".." in parts:
-        raise ArchiveError(f"“{shown(name)}” climbs out of the image", code=ArchiveFault.CLIMBING_NAME)
+        raise ArchiveError(f"path traversal: “{shown(name)}” points outside the image", code=ArchiveFault.CLIMBING_NAME)
     if b"\0" in path:
         raise ArchiveError(f"“{shown(name)}” has a NUL byte", code=ArchiveFault.NUL_IN_NAME)
     if len(path) > _LONGEST_PATH or max(map(len, parts), default=0) > _LONGEST_PART:
@@ -242,20 +243,20 @@ def _link_parts(path: list[bytes], link: _Link) -> list[bytes]:
     if link.target.startswith(b"/"):
         raise _leaves(path, link)
     if not link.target or len(link.target) > _LONGEST_PATH:
-        raise ArchiveError(f"“{_shown(path)}” is a link that leads nowhere", code=ArchiveFault.BROKEN_LINK)
+        raise ArchiveError(f"“{_shown(path)}” is a broken symlink", code=ArchiveFault.BROKEN_LINK)
     return [part for part in link.target.split(b"/") if part not in (b"", b".")]
 
 
 def _leaves(path: list[bytes], link: _Link) -> ArchiveError:
     return ArchiveError(
-        f"“{_shown(path)}” is a link to “{shown(link.target)}”, which is outside of the image",
+        f"“{_shown(path)}” is a symlink to “{shown(link.target)}”, which is outside the image",
         code=ArchiveFault.LEAVING_LINK,
     )
 
 
 def _through_link(path: list[bytes]) -> ArchiveError:
     return ArchiveError(
-        f"something below “{_shown(path)}” would be written through a link", code=ArchiveFault.THROUGH_LINK
+        f"an entry under “{_shown(path)}” would be written through a symlink", code=ArchiveFault.THROUGH_LINK
     )
 
 

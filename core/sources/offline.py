@@ -16,8 +16,8 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.versions import Version
 
-_WHY: Final = "with --offline, nobody is asked over the network"
-ASK: Final = Hint("leave --offline out to have it asked", Action.QUERY_ONLINE)
+_WHY: Final = "network access is disabled by `--offline`"
+ASK: Final = Hint("run again without `--offline`", Action.QUERY_ONLINE)
 
 
 class OfflineSource:
@@ -30,11 +30,11 @@ class OfflineSource:
 
     async def open(
         self,
-        address: ProviderAddress,  # noqa: ARG002 - the port's
-        version: Version,  # noqa: ARG002 - the port's
+        address: ProviderAddress,  # noqa: ARG002 - required by Source
+        version: Version,  # noqa: ARG002 - required by Source
         *,
-        platforms: Sequence[Platform],  # noqa: ARG002 - the port's
-        report: Report,  # noqa: ARG002 - the port's
+        platforms: Sequence[Platform],  # noqa: ARG002 - required by Source
+        report: Report,  # noqa: ARG002 - required by Source
     ) -> OpenRelease:
         return AbsentRelease(
             self.ref, Outcome.NOT_ASKED, self._why, hint=self._hint, cause=Cause(code=ProblemCode.OFFLINE)

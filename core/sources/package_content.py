@@ -32,7 +32,7 @@ _NOT_UNPACKED: Final = frozenset(
     }
 )
 """Anomalies that prevent Terraform from unpacking an archive."""
-_HINT: Final = "compare with the package of the origin registry, and ask who made this one"
+_HINT: Final = "compare this package with the one on the origin registry, and contact its publisher"
 
 
 def archive_observations(
@@ -83,7 +83,7 @@ def archive_refusal(facts: ArchiveFacts, provider_type: str) -> str:
         return "" if fatal.code in _OUR_LIMITS else f"its content cannot be hashed: {fatal.message}"
     if facts.h1_directory is None:
         reason = next(
-            (anomaly.message for anomaly in facts.oddities if anomaly.code in _NOT_UNPACKED), "its names are odd"
+            (anomaly.message for anomaly in facts.oddities if anomaly.code in _NOT_UNPACKED), "invalid file names"
         )
         return f"it cannot be unpacked: {reason}"
     return "" if has_executable(facts.executables, provider_type) else no_executable(provider_type)
@@ -123,7 +123,7 @@ def archive_problems(facts: ArchiveFacts, provider_type: str, *, platform: Platf
         yield Problem(
             code=ProblemCode(f"archive-{anomaly.code}"),
             severity=Severity.ERROR if anomaly.fatal and anomaly.code not in _OUR_LIMITS else Severity.WARNING,
-            message=f"the {platform} package from {source} is odd: {anomaly.message}",
+            message=f"unexpected content in the {platform} package from {source}: {anomaly.message}",
             hint=_HINT,
             source=source,
         )
@@ -131,9 +131,9 @@ def archive_problems(facts: ArchiveFacts, provider_type: str, *, platform: Platf
         yield Problem(
             code=ProblemCode.TWO_H1,
             severity=Severity.NOTE,
-            message=f"the {platform} package from {source} has one h1 as an archive ({facts.h1_archive}) and another"
-            f" one as a folder ({facts.h1_directory}), which is the one that the clients record",
-            hint="nothing is wrong: the archive has entries for folders, or names written in an unusual way",
+            message=f"the {platform} package from {source} has different h1 hashes when zipped and unpacked. `init` "
+            f"records the unpacked hash {facts.h1_directory}, not {facts.h1_archive}",
+            hint="no action is needed. This happens when an archive has directory entries or non-canonical paths",
             source=source,
         )
 
@@ -162,7 +162,7 @@ def stored_problems(stored: KnownPackage, provider_type: str, *, platform: Platf
         yield Problem(
             code=ProblemCode.PACKAGE_NOT_AN_ARCHIVE,
             severity=Severity.ERROR,
-            message=f"the {platform} package from {source} is no archive that can be hashed: {error.message}",
-            hint=error.hint or "look at what is given out there; a proxy may answer in place of a server",
+            message=f"cannot read the {platform} package from {source} as a zip archive: {error.message}",
+            hint=error.hint or "inspect the file. A proxy may have returned an error page instead of the package",
             source=source,
         )

@@ -45,9 +45,9 @@ async def decoded(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator
             for output in gunzip.feed(chunk):
                 output_size += len(output)
                 if output_size > RATIO_FLOOR and output_size > MAX_RATIO * input_size:
-                    raise EncodingError(f"gzip data that unpacks to more than {MAX_RATIO} times its size")
+                    raise EncodingError(f"gzip data that expands to more than {MAX_RATIO} times its size")
                 yield output
         except DamagedStreamError as error:
-            raise EncodingError("gzip data that is damaged") from error
+            raise EncodingError("corrupt gzip data") from error
     if not gunzip.complete:
-        raise EncodedEndError("gzip data that ends too early")
+        raise EncodedEndError("truncated gzip data")

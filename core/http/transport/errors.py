@@ -18,20 +18,20 @@ from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceE
 from lockwarden.core.values.problem_codes import ProblemCode
 
 _PROXY: Final = (
-    "behind a company's proxy that opens TLS, set SSL_CERT_FILE to the proxy's certificate; for a private authority, "
-    "to the authority's; the check cannot be turned off"
+    "if you use a private CA or a TLS-inspecting proxy, set `SSL_CERT_FILE` to its CA certificate. "
+    "Verification cannot be disabled"
 )
 _SELF_SIGNED: Final = (
-    "when it is the right one, set SSL_CERT_FILE to it; a company's proxy that opens TLS may show it, too; "
-    "the check cannot be turned off"
+    "if you trust this certificate, set `SSL_CERT_FILE` to it. It may come from a TLS-inspecting proxy. "
+    "Verification cannot be disabled"
 )
-_UNKNOWN_ISSUER: Final = "its issuer is not among the authorities that are trusted here"
-_WRONG_NAME: Final = "it was issued for other names than this one"
+_UNKNOWN_ISSUER: Final = "it is signed by an unknown authority"
+_WRONG_NAME: Final = "it is not valid for this hostname"
 _CHECK_NAME: Final = (
-    "check the host in the URL and the proxy settings, or ask who runs the server for a certificate with this name"
+    "check the URL and proxy settings, or ask the server's administrator for a certificate that covers this host"
 )
-_VERSION_HINT: Final = "at least TLS 1.2 is needed; ask who runs the server, or the proxy in between, to offer it"
-_NAMED: Final = f"name a certificate and its key in PEM form with {CERTIFICATE} and {KEY}"
+_VERSION_HINT: Final = "ask the server or proxy administrator to enable TLS 1.2 or later"
+_NAMED: Final = f"set `{CERTIFICATE}` and `{KEY}` to a PEM certificate and its key"
 
 
 class TlsWords(Struct, frozen=True, kw_only=True):
@@ -45,13 +45,13 @@ class TlsWords(Struct, frozen=True, kw_only=True):
 _CERTIFICATE: Final[Mapping[int, tuple[str, str]]] = MappingProxyType(
     {
         2: (_UNKNOWN_ISSUER, _PROXY),
-        9: ("it is not valid yet", "check this machine's clock; otherwise the server's certificate is at fault"),
+        9: ("it is not valid yet", "check the system clock, or ask the server's administrator to fix the certificate"),
         10: (
-            "it has expired, or one that it rests on has",
-            "check this machine's clock; otherwise ask who runs the server to renew the certificate",
+            "a certificate in its chain has expired",
+            "check the system clock, or ask the server's administrator to renew the certificate",
         ),
-        18: ("it is self-signed, so nobody vouches for it", _SELF_SIGNED),
-        19: (f"{_UNKNOWN_ISSUER} (a self-signed one comes along)", _PROXY),
+        18: ("it is self-signed", _SELF_SIGNED),
+        19: (f"{_UNKNOWN_ISSUER} (self-signed certificate in the chain)", _PROXY),
         20: (_UNKNOWN_ISSUER, _PROXY),
         21: (_UNKNOWN_ISSUER, _PROXY),
         62: (_WRONG_NAME, _CHECK_NAME),
@@ -62,15 +62,15 @@ _CERTIFICATE: Final[Mapping[int, tuple[str, str]]] = MappingProxyType(
 
 _HANDSHAKE: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
-        "UNSUPPORTED_PROTOCOL": ("it knows nothing newer than TLS 1.1", _VERSION_HINT),
-        "TLSV1_ALERT_PROTOCOL_VERSION": ("it refuses TLS 1.2 and TLS 1.3", _VERSION_HINT),
-        "WRONG_VERSION_NUMBER": ("it does not answer in TLS", "check the port; it may speak plain http"),
-        "PACKET_LENGTH_TOO_LONG": ("it does not answer in TLS", "check the port; it may speak plain http"),
-        "RECORD_LAYER_FAILURE": ("it does not answer in TLS", "check the port; it may speak plain http"),
-        "NO_SHARED_CIPHER": ("it offers no encryption that is safe enough", _VERSION_HINT),
+        "UNSUPPORTED_PROTOCOL": ("the server supports only TLS 1.1 or older", _VERSION_HINT),
+        "TLSV1_ALERT_PROTOCOL_VERSION": ("the server rejected TLS 1.2 and TLS 1.3", _VERSION_HINT),
+        "WRONG_VERSION_NUMBER": ("the response is not TLS", "check whether this port serves plain HTTP"),
+        "PACKET_LENGTH_TOO_LONG": ("the response is not TLS", "check whether this port serves plain HTTP"),
+        "RECORD_LAYER_FAILURE": ("the response is not TLS", "check whether this port serves plain HTTP"),
+        "NO_SHARED_CIPHER": ("the server offers no secure cipher suite", _VERSION_HINT),
         "SSLV3_ALERT_HANDSHAKE_FAILURE": (
-            "it refused the handshake",
-            f"it may want a client certificate ({_NAMED}), or a kind of encryption that is not offered here",
+            "the server rejected the handshake",
+            f"if the server requires a client certificate, {_NAMED}. Otherwise check its cipher suites",
         ),
     }
 )
@@ -79,14 +79,14 @@ _HANDSHAKE: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
 _WANTED: Final = frozenset({"TLSV13_ALERT_CERTIFICATE_REQUIRED", "PEER_DID_NOT_RETURN_A_CERTIFICATE"})
 _NOT_ACCEPTED: Final[Mapping[str, str]] = MappingProxyType(
     {
-        "TLSV1_ALERT_UNKNOWN_CA": "it does not know who issued it",
-        "SSLV3_ALERT_BAD_CERTIFICATE": "it calls it bad",
+        "TLSV1_ALERT_UNKNOWN_CA": "unknown certificate authority",
+        "SSLV3_ALERT_BAD_CERTIFICATE": "bad certificate",
         "SSLV3_ALERT_CERTIFICATE_EXPIRED": "it has expired",
         "SSLV3_ALERT_CERTIFICATE_REVOKED": "it was revoked",
-        "SSLV3_ALERT_CERTIFICATE_UNKNOWN": "it says no more than that",
-        "SSLV3_ALERT_UNSUPPORTED_CERTIFICATE": "it is of a kind that the server does not support",
-        "TLSV1_ALERT_ACCESS_DENIED": "it gives no access",
-        "TLSV1_ALERT_DECRYPT_ERROR": "its signature does not verify there",
+        "SSLV3_ALERT_CERTIFICATE_UNKNOWN": "no reason given",
+        "SSLV3_ALERT_UNSUPPORTED_CERTIFICATE": "unsupported certificate type",
+        "TLSV1_ALERT_ACCESS_DENIED": "access denied",
+        "TLSV1_ALERT_DECRYPT_ERROR": "signature verification failed",
     }
 )
 
@@ -96,7 +96,7 @@ def certificate_refusal(error: ssl.SSLCertVerificationError, host: str) -> TlsWo
     text = getattr(error, "verify_message", "") or "it cannot be verified"
     reason, hint = _CERTIFICATE.get(getattr(error, "verify_code", -1), (text, _PROXY))
     return TlsWords(
-        code=ProblemCode.TLS_CERTIFICATE, message=f"the certificate of {host} is not trusted: {reason}", hint=hint
+        code=ProblemCode.TLS_CERTIFICATE, message=f"the TLS certificate of {host} is not trusted: {reason}", hint=hint
     )
 
 
@@ -106,29 +106,28 @@ def handshake_failure(error: ssl.SSLError, host: str) -> TlsWords:
     if reason in _WANTED:
         return TlsWords(
             code=ProblemCode.TLS_CLIENT_CERTIFICATE,
-            message=f"{host} wants a client certificate, and none was shown",
+            message=f"{host} requires a client certificate, but none was sent",
             hint=_NAMED,
         )
     if reason in _NOT_ACCEPTED:
         return TlsWords(
             code=ProblemCode.TLS_CLIENT_CERTIFICATE,
-            message=f"{host} does not accept the client certificate: {_NOT_ACCEPTED[reason]}",
-            hint=f"look at the file that {CERTIFICATE} names; whoever runs the server says which certificates it takes",
+            message=f"{host} rejected the client certificate: {_NOT_ACCEPTED[reason]}",
+            hint=f"check the file in `{CERTIFICATE}`, or ask the server's administrator which certificates are "
+            "accepted",
         )
     description, hint = _HANDSHAKE.get(
-        reason, (reason or "the handshake failed", "the server at this address and port may not speak TLS")
+        reason, (reason or "the handshake failed", "check that this host and port serve TLS")
     )
-    return TlsWords(
-        code=ProblemCode.TLS_FAILURE, message=f"no TLS connection to {host} could be made: {description}", hint=hint
-    )
+    return TlsWords(code=ProblemCode.TLS_FAILURE, message=f"TLS connection to {host} failed: {description}", hint=hint)
 
 
 _UNREACHABLE: Final = frozenset({errno.EHOSTUNREACH, errno.ENETUNREACH, errno.ENETDOWN, errno.EADDRNOTAVAIL})
 _DEEPEST: Final = 20
 """Guards against cyclic exception chains."""
-_SLOW: Final = "try again; the server or the line to it is slow"
-_MORE_TIME: Final = "try again, or allow more time: TF_REGISTRY_CLIENT_TIMEOUT holds seconds"
-_RESET_HINT: Final = f"try again; a server that wants a client certificate ({CERTIFICATE}) may end it so, too"
+_SLOW: Final = "try again. The server or network is slow"
+_MORE_TIME: Final = "try again, or increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds)"
+_RESET_HINT: Final = f"try again. If the server requires a client certificate, set `{CERTIFICATE}`"
 
 
 class TransportFailure(Struct, frozen=True, kw_only=True):
@@ -168,7 +167,7 @@ def _classify(error: Exception, host: str, *, in_body: bool) -> TransportFailure
 
 
 def with_issuer(failure: TransportFailure, issuer: str) -> TransportFailure:
-    return replace(failure, message=f"{failure.message}; “{issuer}” issued it") if issuer else failure
+    return replace(failure, message=f"{failure.message} (issuer: “{issuer}”)") if issuer else failure
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:
@@ -190,15 +189,15 @@ def _by_system_error(error: BaseException, host: str) -> TransportFailure | None
         case socket.gaierror():
             return TransportFailure(
                 code=ProblemCode.DNS_FAILURE,
-                message=f"the name {host} cannot be resolved",
-                hint="check the name, the network and the proxy settings",
+                message=f"cannot resolve host {host}",
+                hint="check the hostname, your network and your proxy settings",
             )
         case ssl.SSLEOFError():
             return TransportFailure(
                 code=ProblemCode.TLS_FAILURE,
-                message=f"{host} ended the connection during the TLS handshake",
-                hint="the server may know nothing newer than TLS 1.1, or want a client certificate "
-                f"({CERTIFICATE}), or a firewall cuts the connection",
+                message=f"{host} closed the connection during the TLS handshake",
+                hint=f"check whether the server supports TLS 1.2, requires a client certificate (`{CERTIFICATE}`) "
+                "or is blocked by a firewall",
             )
         case ssl.SSLWantReadError() | ssl.SSLWantWriteError():
             return None
@@ -209,7 +208,7 @@ def _by_system_error(error: BaseException, host: str) -> TransportFailure | None
             return TransportFailure(
                 code=ProblemCode.CONNECTION_REFUSED,
                 message=f"{host} refused the connection",
-                hint="check the address and the port, and whether the server runs",
+                hint="check the host and port, and that the server is running",
             )
         case ConnectionResetError() | BrokenPipeError():
             return TransportFailure(
@@ -227,37 +226,37 @@ def _by_system_error(error: BaseException, host: str) -> TransportFailure | None
 def _by_kind(error: Exception, causes: list[BaseException], host: str, *, in_body: bool) -> TransportFailure:
     match error:
         case httpx.TimeoutException() | TimeoutError():
-            reason = "stopped sending" if in_body else "did not answer in time"
+            reason = "stopped sending data" if in_body else "timed out"
             return TransportFailure(
                 code=ProblemCode.TIMEOUT, message=f"{host} {reason}", hint=_SLOW if in_body else _MORE_TIME
             )
         case httpx.RemoteProtocolError() if any(isinstance(cause, httpx.InvalidURL) for cause in causes):
             return TransportFailure(
                 code=ProblemCode.REDIRECT_REFUSED,
-                message=f"a redirect of {host} is refused: the URL cannot be read",
-                hint="tell whoever runs the server",
+                message=f"refusing to follow a redirect from {host}: the target URL is invalid",
+                hint="report this to the server's administrator",
                 passing=False,
             )
         case httpx.RemoteProtocolError() if in_body:
             return TransportFailure(
                 code=ProblemCode.SHORT_BODY,
-                message=f"the answer of {host} ended before its announced end",
-                hint="a proxy may have cut it; try again",
+                message=f"the response from {host} was truncated",
+                hint="try again. A proxy may have interrupted the transfer",
                 answered=True,
             )
         case httpx.RemoteProtocolError() if len(causes) > 2:  # caused by an HTTP parser error
             return TransportFailure(
                 code=ProblemCode.NOT_HTTP,
-                message=f"{host} answered with something that is not HTTP",
-                hint="check the address and the port",
+                message=f"the response from {host} is not valid HTTP",
+                hint="check the host and port",
                 passing=False,
                 answered=True,
             )
         case httpx.ProxyError():
             return TransportFailure(
                 code=ProblemCode.PROXY_REFUSED,
-                message=f"the proxy did not connect to {host}: {error}",
-                hint="check HTTPS_PROXY and NO_PROXY",
+                message=f"the proxy failed to connect to {host}: {error}",
+                hint="check `HTTPS_PROXY` and `NO_PROXY`",
                 passing=False,
             )
         case httpx.LocalProtocolError() | httpx.UnsupportedProtocol():
@@ -265,12 +264,12 @@ def _by_kind(error: Exception, causes: list[BaseException], host: str, *, in_bod
                 code=ProblemCode.NOT_SENT,
                 message=f"the request to {host} could not be sent",
                 passing=False,
-                hint="look for odd characters in its URL and in the token for it",
+                hint="check the URL and the host's token for invalid characters",
             )
         case httpx.RemoteProtocolError() | httpx.ReadError() | httpx.WriteError() | httpx.CloseError():
             return TransportFailure(
                 code=ProblemCode.CONNECTION_RESET, message=f"the connection to {host} was closed", hint=_RESET_HINT
             )
     return TransportFailure(
-        code=ProblemCode.NO_CONNECTION, message=f"no connection to {host} could be made", hint="check the network"
+        code=ProblemCode.NO_CONNECTION, message=f"cannot connect to {host}", hint="check the network"
     )

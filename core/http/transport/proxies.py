@@ -26,8 +26,8 @@ def select_proxy(proxies: Mapping[str, str], scheme: str) -> httpx.Proxy | None:
     proxy = _parse_proxy(proxies[scheme])
     if proxy is None:
         raise InputError(
-            f"the proxy variable {scheme.upper()}_PROXY cannot be used",
-            hint="Use a URL such as http://proxy.example.test:3128. SOCKS is not supported.",
+            f"invalid proxy URL in `{scheme.upper()}_PROXY`",
+            hint="use a URL such as http://proxy.example.test:3128. SOCKS is not supported",
         )
     return proxy
 

@@ -65,8 +65,8 @@ def _load_file(context: ssl.SSLContext, ca_file: str) -> None:
         context.load_verify_locations(cafile=ca_file)
     except (OSError, ValueError) as error:
         raise InputError(
-            f"SSL_CERT_FILE names “{ca_file}”, which holds no certificates that can be read: {error}",
-            hint="name a file of certificates in PEM form, or unset the variable",
+            f"cannot load certificates from “{ca_file}” (`SSL_CERT_FILE`): {error}",
+            hint="set `SSL_CERT_FILE` to a file of PEM certificates, or unset it",
         ) from error
 
 
@@ -76,8 +76,8 @@ def _load_folder(context: ssl.SSLContext, folder: Path) -> None:
         paths = sorted(folder.iterdir())[:_MOST_FILES] if str(folder) != "." else []
     except OSError as error:
         raise InputError(
-            f"SSL_CERT_DIR names “{folder}”, which cannot be read: {error.strerror}",
-            hint="name a folder of certificates in PEM form, or unset the variable",
+            f"cannot read “{folder}” (`SSL_CERT_DIR`): {error.strerror}",
+            hint="set `SSL_CERT_DIR` to a directory of PEM certificates, or unset it",
         ) from error
     seen: set[tuple[int, int]] = set()
     for path in paths:
@@ -144,6 +144,6 @@ def _elements(data: bytes) -> Iterator[tuple[int, bytes]]:
             length = int.from_bytes(data[offset : offset + size], "big")
             offset += size
         if offset + length > len(data):
-            raise ValueError("an element runs past the end")
+            raise ValueError("truncated DER element")
         yield tag, data[offset : offset + length]
         offset += length

@@ -76,5 +76,5 @@ class LocalFolder:
 
     def _absent(self, address: ProviderAddress, version: Version, found: LocalProvider) -> str:
         if not found.packages:
-            return f"{self._source.id} holds no package of {address}"
-        return f"{self._source.id} holds packages of {address}, but none of version {version}"
+            return f"{self._source.id} has no packages for {address}"
+        return f"{self._source.id} has {address}, but not version {version}"

@@ -34,8 +34,8 @@ MAX_ENTRIES: Final = 100_000
 """Maximum entries scanned per provider. The largest mirrors have a few thousand."""
 
 _SUFFIX: Final = ".zip"
-_LINK: Final = "it is a link, which the clients do not follow there"
-_NAME: Final = "its name has no version or no platform that could be used"
+_LINK: Final = "symlinks are not followed at this level"
+_NAME: Final = "invalid version or platform in the name"
 
 
 class _Kind(Enum):
@@ -238,29 +238,29 @@ def _lowered(name: str) -> str:
 
 
 def _unreadable(folder: Path, error: OSError | ValueError) -> NoAnswerError:
-    reason = error.strerror if isinstance(error, OSError) else "it is no path"
+    reason = error.strerror if isinstance(error, OSError) else "invalid path"
     return NoAnswerError(
-        f"the folder {folder} cannot be searched: {reason or error}",
+        f"cannot read directory {folder}: {reason or error}",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_UNREADABLE,
-        hint="check that the folder exists and that you may read it",
+        hint="check that the directory exists and is readable",
     )
 
 
 def _no_folder(base: Path) -> NotThereError:
-    description = "a link that leads to no folder" if base.is_symlink() else "a file and no folder"
+    description = "a symlink that does not point to a directory" if base.is_symlink() else "not a directory"
     return NotThereError(
-        f"{base} is {description}, and the clients find nothing in it",
+        f"{base} is {description}, so `init` will find no providers there",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_UNREADABLE,
-        hint="name the folder that directly holds the registries' host names",
+        hint="use the mirror's root directory, which has subdirectories such as `registry.terraform.io`",
     )
 
 
 def _too_many(folder: Path, limit: int) -> NoAnswerError:
     return NoAnswerError(
-        f"the search for one provider came across more than {limit} names and was given up in {folder}",
+        f"stopped searching {folder}: more than {limit} entries were scanned for one provider",
         stage=Stage.FOLDER,
         code=ProblemCode.FOLDER_TOO_LARGE,
-        hint="point at the folder that directly holds the registries' host names",
+        hint="use the mirror's root directory, which has subdirectories such as `registry.terraform.io`",
     )

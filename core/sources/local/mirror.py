@@ -33,7 +33,7 @@ class FilesystemMirrorSource:
         folder: Path,
         store: PackageStore,
         *,
-        id: str = "",  # noqa: A002 - the port's word
+        id: str = "",  # noqa: A002 - matches SourceRef.id
         reading: FolderReading | None = None,
     ) -> None:
         """`id` defaults to the directory's name, and `reader` to reading from disk."""
@@ -47,7 +47,7 @@ class FilesystemMirrorSource:
         address: ProviderAddress,
         version: Version,
         *,
-        platforms: Sequence[Platform],  # noqa: ARG002 - one look at the names shows every platform
+        platforms: Sequence[Platform],  # noqa: ARG002 - the scan finds every platform
         report: Report,
     ) -> OpenRelease:
         examine = partial(self._examine, provider_type=address.type)
@@ -107,7 +107,7 @@ def _unread(package: LocalPackage, error: SourceError, source: SourceRef) -> Exa
                 code=cause.code,
                 cause=cause,
                 severity=Severity.WARNING,
-                message=f"the {package.platform} package in {source.id} cannot be used: {error.message}",
+                message=f"cannot use the {package.platform} package in {source.id}: {error.message}",
                 hint=error.hint,
                 source=source.id,
             ),

@@ -46,7 +46,7 @@ class OnDisk:
 
     async def archive(self, package: LocalPackage) -> KnownPackage:
         if self._store is None:
-            raise RuntimeError("an archive is to be read where only folders are packages")
+            raise RuntimeError("cannot inspect an archive without a package store")
         return await self._store.adopt(package.path)
 
     async def unpacked(self, package: LocalPackage) -> FolderFacts:

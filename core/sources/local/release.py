@@ -151,8 +151,8 @@ def _unhashable(package: LocalPackage, error: ArchiveError, source: SourceRef) -
                 code=cause.code,
                 cause=cause,
                 severity=Severity.WARNING,
-                message=f"the {package.platform} package in {source.id} cannot be hashed: {error.message}",
-                hint=error.hint or "look at what lies there; a package is a folder of plain files",
+                message=f"cannot hash the {package.platform} package in {source.id}: {error.message}",
+                hint=error.hint or "check that the package directory contains only regular files and directories",
                 source=source.id,
             ),
         ),
@@ -176,8 +176,8 @@ def layout_problems(found: LocalProvider, version: Version, base: Path, source: 
             (
                 ProblemCode.TWIN_FOLDERS,
                 Severity.WARNING,
-                f"{len(found.folders)} folders in {source.id} stand for one provider: {names}",
-                "their names differ only in case or Unicode form; keep one, or one day the other is taken",
+                f"{source.id} has {len(found.folders)} directories for the same provider: {names}",
+                "keep only one. The names differ only in case or Unicode normalisation, so `init` may use either",
             )
         )
     packages = found.of_version(version)
@@ -190,10 +190,10 @@ def layout_problems(found: LocalProvider, version: Version, base: Path, source: 
                     ProblemCode.SEVERAL_COPIES,
                     Severity.WARNING,
                     (
-                        f"{source.id} has more than one {platform} package of {version}: the clients use"
-                        f" “{below(base, used.path)}” and never look at {names}"
+                        f"{source.id} has more than one {platform} package for version {version}. `init` "
+                        f"uses “{below(base, used.path)}” and ignores {names}"
                     ),
-                    "keep one of them; nothing says that they hold the same",
+                    "remove the duplicates, because their contents may differ",
                 )
             )
     if found.ignored:
@@ -203,8 +203,8 @@ def layout_problems(found: LocalProvider, version: Version, base: Path, source: 
             (
                 ProblemCode.ENTRIES_PASSED_OVER,
                 Severity.NOTE,
-                f"the clients pass over some of {source.id}: {'; '.join(found.ignored[:_SHOWN])}{more}",
-                "rename or replace what should be found",
+                f"`init` ignores these entries in {source.id}: {'; '.join(found.ignored[:_SHOWN])}{more}",
+                "rename the entries, or replace symlinks with directories, if `init` should use them",
             )
         )
     return tuple(

@@ -29,7 +29,7 @@ class UnpackedProvidersSource:
         folder: Path,
         *,
         kind: SourceKind = SourceKind.PLUGIN_CACHE,
-        id: str = "",  # noqa: A002 - the port's word
+        id: str = "",  # noqa: A002 - matches SourceRef.id
         reading: FolderReading | None = None,
     ) -> None:
         """`id` defaults to the last part of the path, or the last two if INSTALLED. `reader` defaults to the disk."""
@@ -44,7 +44,7 @@ class UnpackedProvidersSource:
         address: ProviderAddress,
         version: Version,
         *,
-        platforms: Sequence[Platform],  # noqa: ARG002 - one look at the names shows every platform
+        platforms: Sequence[Platform],  # noqa: ARG002 - the scan finds every platform
         report: Report,
     ) -> OpenRelease:
         examine = partial(examine_folder, reading=self._reading, source=self.ref, provider_type=address.type)

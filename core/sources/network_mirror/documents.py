@@ -36,8 +36,8 @@ MAX_DOCUMENT: Final = 8 * 1024 * 1024
 
 _FORBIDDEN: Final = 403
 _JSON: Final = "application/json"
-_PAGE: Final = "answered with a web page (HTML) instead of JSON"
-_HINT: Final = "look whether the URL is that of a network mirror; a proxy or a log-in page may answer in its place"
+_PAGE: Final = "returned a web page (HTML) instead of JSON"
+_HINT: Final = "check the network mirror's URL, and whether a proxy or login page is intercepting the request"
 
 
 class ArchiveList(Struct, frozen=True, kw_only=True):
@@ -67,7 +67,7 @@ class MirrorDocuments:
         """
         if ":" in address.hostname.ascii:
             raise NotThereError(
-                f"a network mirror cannot serve providers of a host with a port, as {address.hostname} is",
+                f"a network mirror cannot serve providers whose hostname includes a port ({address.hostname})",
                 stage=Stage.INDEX,
             )
         return await self._indexes.get(address, lambda: self._read_index(address))
@@ -75,10 +75,10 @@ class MirrorDocuments:
     async def _read_index(self, address: ProviderAddress) -> MirrorIndex:
         if self._never_asked:
             raise BadAnswerError(
-                f"the clients ask no network mirror at this host: {self._never_asked}",
+                f"Terraform and OpenTofu reject this network mirror's hostname: {self._never_asked}",
                 stage=Stage.INDEX,
                 code=ProblemCode.MIRROR_HOST_UNUSABLE,
-                hint="give the mirror a host name of letters, digits and dashes",
+                hint="use a hostname with only letters, digits, dots and hyphens",
             )
         try:
             index = await self._ask_for_index(address)
@@ -95,7 +95,7 @@ class MirrorDocuments:
     async def _ask_for_index(self, address: ProviderAddress) -> MirrorIndex:
         document = await self._get(address, "index.json", Stage.INDEX)
         if document.status == 404:
-            html_note = "; it answered with a web page (HTML)" if looks_like_html(document.body) else ""
+            html_note = " (the response was an HTML page)" if looks_like_html(document.body) else ""
             raise NotThereError(
                 f"{self.host} does not have the provider {address}{html_note}",
                 stage=Stage.INDEX,
@@ -111,10 +111,10 @@ class MirrorDocuments:
         document = await self._get(address, f"{version}.json", Stage.ARCHIVES)
         if document.status == 404:
             raise BadAnswerError(
-                f"{self.host} lists version {version} of {address} in its index but does not have its list of archives",
+                f"{self.host} lists {address} {version} in index.json, but {version}.json is missing",
                 stage=Stage.ARCHIVES,
                 code=ProblemCode.MIRROR_CONTRADICTS_ITSELF,
-                hint="the mirror is incomplete, and the clients give up on it; ask who runs it",
+                hint="ask the mirror's administrator to add the file. `init` fails without it",
             )
         try:
             archives = read_archives(self._body(document, Stage.ARCHIVES))
@@ -142,59 +142,59 @@ class MirrorDocuments:
         url = redacted(document.url)
         if document.status != 200:
             status = f"{document.status} {phrase(document.status)}".rstrip() + quoted(document.said)
-            error = NoAnswerError(f"{url} answered {status}", stage=stage, code=ProblemCode.HTTP_STATUS, hint=_HINT)
+            error = NoAnswerError(f"{url} returned {status}", stage=stage, code=ProblemCode.HTTP_STATUS, hint=_HINT)
             raise error.with_response(status=document.status)
         if document.media_type == _JSON:
             return document.body
         if document.media_type == "text/html" or looks_like_html(document.body):
             raise BadAnswerError(f"{url} {_PAGE}", stage=stage, code=ProblemCode.HTML, hint=_HINT)
-        actual_type = (
-            f"the content type “{document.content_type[:100]}”" if document.content_type else "no content type"
-        )
+        actual_type = f"content type “{document.content_type[:100]}”" if document.content_type else "no content type"
         raise BadAnswerError(
-            f"{url} answered with {actual_type} instead of {_JSON}",
-            stage=stage,
-            code=ProblemCode.CONTENT_TYPE,
-            hint=_HINT,
+            f"{url} returned {actual_type}, expected {_JSON}", stage=stage, code=ProblemCode.CONTENT_TYPE, hint=_HINT
         )
 
     def _no_access(self, document: HttpDocument, stage: Stage) -> SourceError:
         if document.credentials_sent:
             return NoAnswerError(
-                f"{self.host} rejected the given authentication credentials ({document.status}{quoted(document.said)})",
+                f"{self.host} rejected the given authentication credentials with status "
+                f"{document.status}{quoted(document.said)}",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REJECTED,
                 hint=f"renew the token for {self.host} in the CLI configuration",
             )
         return NoAnswerError(
-            f"{self.host} requires authentication credentials ({document.status}{quoted(document.said)})",
+            f"{self.host} returned {document.status} and requires authentication credentials{quoted(document.said)}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
-            hint=f"add a credentials block for {self.host} to the CLI configuration, or set its TF_TOKEN_… variable"
-            + ("; a bucket also says so of what it does not have" if document.status == _FORBIDDEN else ""),
+            hint=(
+                f"add a `credentials` block for {self.host} to the CLI configuration, or set its `TF_TOKEN_*` variable"
+            )
+            + (". A storage bucket may also return 403 for a missing file" if document.status == _FORBIDDEN else ""),
         )
 
     def _not_a_mirror(self, error: NotThereError | BadAnswerError, trace: RegistryTrace) -> SourceError:
         """Extend an error to explain that the mirror URL appears to be a provider registry."""
         if trace.certain:
-            explanation = "this URL speaks the registry protocol: it is an origin registry, or a pull-through of one"
+            explanation = "This URL uses the registry protocol, so it is an origin registry or a pull-through cache"
         else:
-            explanation = f"the host offers a provider registry at {trace.url}, which the URL may be part of"
+            explanation = f"The URL may belong to the provider registry at {trace.url}"
         return type(error)(
-            f"{error.message}; {explanation}",
+            f"{error.message}. {explanation}",
             stage=error.stage,
             code=ProblemCode.REGISTRY_INSTEAD_OF_MIRROR if isinstance(error, NotThereError) else error.code,
-            hint=f"ask it as a registry: give the source direct for addresses of {self.host}; for those of another "
-            f"host, a host block in the CLI configuration with the service {PROVIDERS} = “{trace.url}”",
+            hint=f"use `--source direct` for providers on {self.host}. For other providers, add a `host` block to "
+            f"the CLI configuration that sets the `{PROVIDERS}` service to “{trace.url}”",
         )
 
 
 def _unusable(document: HttpDocument, stage: Stage, error: BodyError) -> BadAnswerError:
     if isinstance(error, BodyLimitError):
-        message = f"what {redacted(document.url)} answered {error}"
-        return BadAnswerError(message, stage=stage, code=ProblemCode.TOO_LARGE, hint="ask who runs the mirror")
+        message = f"the response from {redacted(document.url)} {error}"
+        return BadAnswerError(
+            message, stage=stage, code=ProblemCode.TOO_LARGE, hint="contact the mirror's administrator"
+        )
     return BadAnswerError(
-        f"what {redacted(document.url)} answered {error}",
+        f"the response from {redacted(document.url)} {error}",
         stage=stage,
         code=ProblemCode.HTML if looks_like_html(document.body) else ProblemCode.UNUSABLE_JSON,
         hint=_HINT,

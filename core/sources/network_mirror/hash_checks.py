@@ -58,14 +58,14 @@ class Promise(Struct, frozen=True, kw_only=True):
     def refusal(self, given: GivenOut) -> str:
         """Return why Terraform would reject the package. Empty if it passes or no hashes are listed."""
         if self.malformed:
-            return f"the mirror lists “{_short(self.malformed[0])}”, which is not a hash"
+            return f"the mirror lists “{_short(self.malformed[0])}”, which is not a valid hash"
         if not self.hashes:
             return ""
         supported = [hash_ for hash_ in self.hashes if hash_.scheme in PREFERRED_SCHEMES]
         if not supported:
-            return "the client supports none of the checksum formats that the mirror gives"
+            return "`init` does not support any of the hash schemes that the mirror lists"
         if given.h1_archive is None and any(hash_.scheme == H1 for hash_ in supported):
-            return f"the package cannot be held against the listed h1: {given.unhashable}"
+            return f"the package cannot be checked against the listed h1: {given.unhashable}"
         if self.kept(given):
             return ""
         if len(supported) == 1:
@@ -81,7 +81,7 @@ def wrong_for(hash_: Hash, given: GivenOut) -> str:
         return hash_.flaw
     if hash_.scheme == H1 and given.h1_archive is None:
         return ""
-    return "the package that the mirror gives out has another one"
+    return "the package on the mirror has a different hash"
 
 
 def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Problem]:
@@ -92,8 +92,8 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
         yield Problem(
             code=ProblemCode.MIRROR_HASH_MALFORMED,
             severity=Severity.ERROR,
-            message=f"{source} lists hashes without a scheme, which are none: {examples}",
-            hint="the clients refuse these packages; whoever runs the mirror has to write h1:… or zh:…",
+            message=f"{source} lists hashes without a scheme prefix: {examples}",
+            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` rejects these packages",
             source=source,
         )
     invalid_platforms = [f"“{_short(archive.key)}”" for archive in archives if archive.platform is None]
@@ -101,8 +101,8 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
         yield Problem(
             code=ProblemCode.MIRROR_PLATFORM_MALFORMED,
             severity=Severity.NOTE,
-            message=f"{source} lists archives for names that are no platforms: {_some(invalid_platforms)}",
-            hint="no client ever asks for them",
+            message=f"{source} lists archives under invalid platform names: {_some(invalid_platforms)}",
+            hint="rename or remove these entries on the mirror. `init` ignores them",
             source=source,
         )
     unsupported = [
@@ -114,8 +114,8 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
         yield Problem(
             code=ProblemCode.MIRROR_HASHES_UNSUPPORTED,
             severity=Severity.WARNING,
-            message=f"{source} lists only hashes that no client can check for the packages of {_some(unsupported)}",
-            hint="the clients refuse these packages; whoever runs the mirror has to write h1:… or zh:…",
+            message=f"{source} lists only unsupported hash schemes for {_some(unsupported)}",
+            hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. `init` rejects these packages",
             source=source,
         )
     without_hashes = [
@@ -125,8 +125,8 @@ def list_problems(archives: Sequence[MirrorArchive], source: str) -> Iterator[Pr
         yield Problem(
             code=ProblemCode.MIRROR_OFFERS_NO_HASH,
             severity=Severity.WARNING,
-            message=f"{source} offers no hash for the packages of {_some(without_hashes)}",
-            hint="the clients install whatever it gives out, unauthenticated; compare with the origin registry",
+            message=f"{source} lists no hashes for {_some(without_hashes)}",
+            hint="compare with the origin registry. `init` installs these packages unauthenticated",
             source=source,
         )
 
@@ -162,16 +162,16 @@ def _match_problem(hash_: Hash, archive: MirrorArchive, given: GivenOut, source:
         return Problem(
             code=ProblemCode.MIRROR_HASH_MISMATCH,
             severity=Severity.ERROR,
-            message=f"{listing}, which does not match what it gives out: {reason}",
-            hint="do not approve this hash; ask who runs the mirror where it comes from",
+            message=f"hash mismatch: {listing}, but {reason}",
+            hint="do not approve this hash. Ask the mirror's administrator where it came from",
             source=source,
         )
     if hash_ == given.h1_directory and hash_ != given.h1_archive:
         return Problem(
             code=ProblemCode.MIRROR_HASH_OF_FOLDER,
             severity=Severity.WARNING,
-            message=f"{listing}: the h1 of the unpacked folder, while the clients compare the archive's",
-            hint="whoever runs the mirror should list the h1 of the archive",
+            message=f"{listing}. This is the h1 of the unpacked directory, but `init` checks the h1 of the archive",
+            hint="ask the mirror's administrator to list the h1 of the archive",
             source=source,
         )
     if hash_ not in given.matching:

@@ -114,7 +114,7 @@ class MirrorRelease:
             code=error.code or ProblemCode.PACKAGE_FAILED,
             cause=Cause.from_error(error, source=self.source.id, subject=f"{self.address} {self.version} {platform}"),
             severity=Severity.WARNING,
-            message=f"the {platform} package that {self.source.id} lists could not be had: {error.message}",
+            message=f"cannot download the {platform} package from {self.source.id}: {error.message}",
             hint=error.hint,
             source=self.source.id,
         )

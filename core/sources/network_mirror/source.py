@@ -41,7 +41,7 @@ class NetworkMirrorSource:
         base_url: str,
         settings: ClientSettings,
         *,
-        id: str = "",  # noqa: A002 - the port's word
+        id: str = "",  # noqa: A002 - matches SourceRef.id
         trusted: bool = False,
         probes: Probes | None = None,
     ) -> None:
@@ -61,7 +61,7 @@ class NetworkMirrorSource:
         address: ProviderAddress,
         version: Version,
         *,
-        platforms: Sequence[Platform],  # noqa: ARG002 - one document names the archives of every platform
+        platforms: Sequence[Platform],  # noqa: ARG002 - one document lists every platform
         report: Report,
     ) -> OpenRelease:
         """Read the index of the provider and the list of archives of one version."""
@@ -110,7 +110,7 @@ class NetworkMirrorSource:
             if failure.code in OWN_REFUSALS:
                 return None
             is_missing = failure.code == ProblemCode.MIRROR_CONTRADICTS_ITSELF
-            return Unlisted(failure=f"it has no list of archives for {version}" if is_missing else failure.message)
+            return Unlisted(failure=f"{version}.json is missing from the mirror" if is_missing else failure.message)
         return Unlisted(
             platforms=frozenset(archive.platform for archive in listing.archives if archive.platform is not None)
         )
@@ -129,7 +129,7 @@ class NetworkMirrorSource:
             Problem(
                 code=error.code,
                 severity=Severity.WARNING,
-                message=f"{self.ref.id} may be no network mirror: {error.message}",
+                message=f"{self.ref.id} may not be a network mirror: {error.message}",
                 hint=error.hint,
                 source=self.ref.id,
             ),
@@ -144,9 +144,9 @@ class NetworkMirrorSource:
             Problem(
                 code=ProblemCode.MIRROR_VERSION_MALFORMED,
                 severity=Severity.NOTE,
-                message=f"{self.ref.id} lists versions of {address} that are none: {names}"
+                message=f"{self.ref.id} lists invalid versions of {address}: {names}"
                 + (f", and {rest} more" if rest > 0 else ""),
-                hint="the clients pass over them",
+                hint="correct or remove these entries in index.json. `init` ignores them",
                 source=self.ref.id,
             ),
         )

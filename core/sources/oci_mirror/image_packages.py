@@ -46,9 +46,9 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _NOT_INSTALLED: Final = (
-    "no released client installs packages that are shaped like container images; this follows the first proposal"
+    "the provider is packaged as a container image, a draft format that no OpenTofu release supports"
 )
-_HINT: Final = "ask who made this image"
+_HINT: Final = "contact the image's publisher"
 _UNKNOWN: Final = "unknown"
 _CHANGED_ON_THE_WAY: Final = frozenset({ProblemCode.DIGEST_MISMATCH, ProblemCode.IMAGE_DIGEST_MISMATCH})
 
@@ -174,10 +174,10 @@ class ImagePackages:
             return
         declared = labelled.config.platform or "no platform"
         raise BadAnswerError(
-            f"the image for {platform} says of itself that it is for {declared}",
+            f"platform mismatch: the image is listed for {platform}, but its config specifies {declared}",
             stage=Stage.METADATA,
             code=ProblemCode.WRONG_PLATFORM,
-            hint="it was put under the wrong platform; ask who pushed it",
+            hint="ask the publisher to push the image under the correct platform",
         )
 
     async def _layers(self, labelled: LabelledImage, progress: BytesProgress) -> list[Layer]:
@@ -185,7 +185,7 @@ class ImagePackages:
         if len(descriptors) > MAX_LAYERS:
             raise _unusable(f"the image has {len(descriptors)} layers; the limit is {MAX_LAYERS}")
         if len(descriptors) != len(diff_ids):
-            raise _unusable(f"the image has {len(descriptors)} layers, but its configuration names {len(diff_ids)}")
+            raise _unusable(f"the image has {len(descriptors)} layers, but its config lists {len(diff_ids)}")
         total = sum(layer.size for layer in descriptors)
         layers: list[Layer] = []
         downloaded = 0
@@ -196,18 +196,18 @@ class ImagePackages:
 
     async def _layer(self, written: Descriptor, diff_id: str, progress: BytesProgress, done: int, total: int) -> Layer:
         if written.media_type not in TAR_LAYERS | GZIP_LAYERS:
-            raise _unusable(f"a layer has the media type “{written.media_type[:200]}”, which cannot be read")
+            raise _unusable(f"unsupported layer media type “{written.media_type[:200]}”")
         try:
             digest, content_digest = Digest.parse(written.digest), Digest.parse(diff_id)
         except ValueError as error:
-            raise _unusable(f"a layer is named by something that cannot be used: {error}") from error
+            raise _unusable(f"invalid or unsupported layer digest: {error}") from error
         blob = await self.blobs.fetch(written, on_bytes=lambda received: progress(done + received, total))
         if digest.zh not in {None, blob.stored.zh}:
             raise BadAnswerError(
-                f"a layer does not have the digest {digest} by which it is named",
+                f"digest mismatch for layer {digest}",
                 stage=Stage.PACKAGE,
                 code=ProblemCode.IMAGE_DIGEST_MISMATCH,
-                hint="do not use this registry before somebody has found out who changed its answer",
+                hint="do not use this registry until you know why the content changed",
             )
         return Layer(
             path=blob.stored.path, digest=digest, compressed=written.media_type in GZIP_LAYERS, diff_id=content_digest
@@ -248,7 +248,7 @@ class ImagePackages:
         problem = Problem(
             code=code or ProblemCode.PACKAGE_FAILED,
             severity=Severity.ERROR if code in _CHANGED_ON_THE_WAY else Severity.WARNING,
-            message=f"the {platform} package of {self.source.id} cannot be hashed: {message}",
+            message=f"cannot hash the {platform} package from {self.source.id}: {message}",
             hint=hint or _HINT,
             cause=known.package.cause,
             source=self.source.id,

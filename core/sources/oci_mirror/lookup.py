@@ -87,11 +87,11 @@ class Lookup:
         if self.tag not in version_tags:
             tag_names = ", ".join(f"“{tag}”" for tag in version_tags[:_SHOWN])
             raise BadAnswerError(
-                f"resolving tag “{self.tag}”: not found in {self.access.repository}; the clients take the tag"
-                f" {tag_names} for version {self.version}, and then ask for “{self.tag}”",
+                f"resolving tag “{self.tag}”: not found in {self.access.repository}. OpenTofu reads the tag "
+                f"{tag_names} as version {self.version}, but then requests “{self.tag}”",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
-                hint=f"give what has the tag {tag_names} the tag “{self.tag}”, too",
+                hint=f"add the tag “{self.tag}” to the artifact tagged {tag_names}",
             )
         if len(version_tags) > 1:
             self._note_twins(version_tags)
@@ -102,9 +102,9 @@ class Lookup:
             Problem(
                 code=ProblemCode.OCI_TAGS_ALIKE,
                 severity=Severity.NOTE,
-                message=f"{self.access.repository} has several tags for version {self.version}: the clients use"
-                f" “{self.tag}” and never look at {others}",
-                hint="nothing says that they lead to the same",
+                message=f"{self.access.repository} has several tags for version {self.version}. OpenTofu uses "
+                f"“{self.tag}” and ignores {others}",
+                hint="remove the extra tags, because they may point to different artifacts",
                 source=self.source.id,
             )
         )
@@ -138,18 +138,19 @@ class Lookup:
             resolved = await self.manifests.resolve(self.tag)
         except NotThereError as error:
             raise BadAnswerError(
-                f"resolving tag “{self.tag}”: {error.message}, though it is listed",
+                f"resolving tag “{self.tag}”: {error.message}, although the registry lists it",
                 stage=Stage.INDEX,
                 code=ProblemCode.OCI_TAG_MISSING,
-                hint="the registry contradicts itself; try again, or ask who runs it",
+                hint="try again, or contact the registry's administrator",
             ) from error
         if resolved.client_refusal:
             self.problems.append(
                 Problem(
                     code=ProblemCode.OCI_TAG_UNRESOLVED,
                     severity=Severity.WARNING,
-                    message=f"{self.source.id} cannot be used by the client: {resolved.client_refusal}",
-                    hint="the registry does not follow the distribution protocol; ask who runs it",
+                    message=f"`init` cannot use {self.source.id}: {resolved.client_refusal}",
+                    hint="contact the registry's administrator. The registry does not follow the OCI "
+                    "distribution protocol",
                     source=self.source.id,
                 )
             )
@@ -199,8 +200,8 @@ class Lookup:
             Problem(
                 code=ProblemCode.OCI_INDEX_REFUSED,
                 severity=Severity.WARNING,
-                message=f"the client refuses the index of {self.version} in {self.access.repository}: {why}",
-                hint="whoever pushed it has to push it anew, as OpenTofu expects it",
+                message=f"OpenTofu will reject the index for {self.version} in {self.access.repository}: {why}",
+                hint="ask the publisher to push the provider again in OpenTofu's OCI layout",
                 source=self.source.id,
             )
         )
@@ -260,7 +261,7 @@ class Lookup:
         return Problem(
             code=ProblemCode.OCI_WRONG_KIND,
             severity=Severity.WARNING,
-            message=f"{self.access.repository}:{self.tag} is no provider package: {error.message}",
+            message=f"{self.access.repository}:{self.tag} is not a provider package: {error.message}",
             hint=error.hint,
             source=self.source.id,
         )
@@ -285,9 +286,9 @@ def _instead(tags: TagList, version: Version) -> str:
     """Return a message suffix about tags that may have been intended for this version."""
     prefixed = f"v{tag_of(version)}"
     if prefixed in tags.tags:
-        return f"; there is a tag “{prefixed}”, but the clients pass over tags with a “v”"
+        return f". The tag “{prefixed}” exists, but OpenTofu ignores tags with a “v” prefix"
     if tags.versions or not tags.tags:
-        return "" if tags.tags else ", nor any other"
+        return "" if tags.tags else ". The repository has no tags"
     more = f", and {len(tags.tags) - _SHOWN} more" if len(tags.tags) > _SHOWN else ""
     tag_names = ", ".join(f"“{tag[:80]}”" for tag in tags.tags[:_SHOWN])
-    return f"; none of its tags stands for a version: {tag_names}{more}"
+    return f". None of its tags is a valid version: {tag_names}{more}"

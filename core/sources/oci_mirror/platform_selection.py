@@ -46,7 +46,7 @@ def offers_of(index: IndexDocument) -> IndexOffers:
     ignored_types: list[str] = []
     rejection = ""
     if index.media_type != OCI_INDEX:
-        rejection = f"unexpected manifest media type “{index.media_type[:_LONGEST]}” written in the index"
+        rejection = f"unexpected manifest media type “{index.media_type[:_LONGEST]}” in the index"
     has_provider_entries = False
     for entry in index.manifests:
         if entry.artifact_type != PROVIDER_TARGET:
@@ -76,7 +76,7 @@ def ambiguity(platform: Platform, entries: tuple[Descriptor, ...]) -> str:
     if len(entries) == 1:
         return ""
     variants = sorted({entry.platform.variant for entry in entries if entry.platform is not None} - {""})
-    variant_note = f"; the client looks at no variant ({', '.join(variants)[:_LONGEST]})" if variants else ""
+    variant_note = f". OpenTofu ignores variants ({', '.join(variants)[:_LONGEST]})" if variants else ""
     return f"ambiguous manifest has multiple descriptors for platform {platform}{variant_note}"
 
 
@@ -88,12 +88,9 @@ def layer_of(image: ImageDocument, platform: Platform) -> LayerChoice:
 
 def _refusal(image: ImageDocument, packages: tuple[Descriptor, ...], platform: Platform) -> str:
     if image.media_type != OCI_MANIFEST:
-        return f"unexpected manifest media type “{image.media_type[:_LONGEST]}” written in the manifest"
+        return f"unexpected manifest media type “{image.media_type[:_LONGEST]}” in the manifest"
     if image.artifact_type != PROVIDER_TARGET:
-        return (
-            f"unexpected artifact type “{image.artifact_type[:_LONGEST]}” of the manifest, which should be"
-            f" “{PROVIDER_TARGET}”"
-        )
+        return f"unexpected manifest artifact type “{image.artifact_type[:_LONGEST]}”, expected “{PROVIDER_TARGET}”"
     if not packages:
         return _no_package(image)
     if len(packages) > 1:
@@ -103,7 +100,7 @@ def _refusal(image: ImageDocument, packages: tuple[Descriptor, ...], platform: P
 
 def _no_package(image: ImageDocument) -> str:
     if not image.layers:
-        return f"image manifest contains no layers of type “{ZIP_LAYER}”, nor any other"
+        return f"image manifest contains no layers of type “{ZIP_LAYER}”, or of any other type"
     kinds = dict.fromkeys(layer.media_type[:_LONGEST] or "none" for layer in image.layers)
     type_names = ", ".join(f"“{kind}”" for kind in list(kinds)[:_SHOWN])
     return (
@@ -116,9 +113,9 @@ def _layer_refusal(layer: Descriptor, platform: Platform) -> str:
     try:
         algorithm = Digest.parse(layer.digest).algorithm
     except ValueError as error:
-        return f"the package is named by something that cannot be used: {error}"
+        return f"invalid package digest: {error}"
     if algorithm != "sha256":
-        return f"unsupported digest algorithm “{algorithm}” of the package, whose digest must be a SHA-256"
+        return f"unsupported digest algorithm “{algorithm}” for the package, expected SHA-256"
     declared = layer.platform
     if declared is not None and (declared.os, declared.architecture) != (platform.os, platform.arch):
         declared_name = f"{declared.os}_{declared.architecture}"[:_LONGEST]

@@ -28,7 +28,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
-TERRAFORM_REFUSAL: Final = "Terraform knows no OCI mirrors, so that this source does not exist for it"
+TERRAFORM_REFUSAL: Final = "Terraform does not support OCI mirrors"
 BytesProgress = Callable[[int, int | None], None]
 """Receives the bytes downloaded so far and the total."""
 
@@ -135,18 +135,18 @@ class OciRelease:
         try:
             current_digest = await self.resolve()
         except NotThereError:
-            self._tag = self._moved(ProblemCode.OCI_TAG_GONE, f"{tag} was taken away while it was audited")
+            self._tag = self._moved(ProblemCode.OCI_TAG_GONE, f"{tag} was deleted during the audit")
         except SourceError as error:
             self._tag = Problem(
                 code=ProblemCode.OCI_TAG_UNREAD,
                 severity=Severity.WARNING,
-                message=f"whether {tag} still leads to what was audited could not be asked: {error.message}",
+                message=f"cannot confirm that {tag} still points to the audited index: {error.message}",
                 hint=error.hint,
                 source=self.source.id,
             )
         else:
             original_digest = self.chain.index_digest
-            message = f"{tag} was moved while it was audited: from {original_digest} to {current_digest}"
+            message = f"{tag} moved during the audit, from {original_digest} to {current_digest}"
             self._tag = (
                 None if str(current_digest) == original_digest else self._moved(ProblemCode.OCI_TAG_MOVED, message)
             )
@@ -156,7 +156,7 @@ class OciRelease:
             code=code,
             severity=Severity.ERROR,
             message=message,
-            hint="a client would install something else than what was looked at here; audit again, ask who moved it",
+            hint="find out who changed the tag and run the audit again. `init` would not install the audited packages",
             source=self.source.id,
         )
 
@@ -193,7 +193,7 @@ class OciRelease:
         if self.signatures.can_count:
             covered = {platform for platform, _ in self.packages.signed_packages}
             for platform in sorted(self.packages.platforms - covered, key=by_popularity):
-                yield f"to which {platform} package the signed index leads could not be read"
+                yield f"cannot determine which {platform} package the signed index refers to"
 
     def _listed(self, platform: Platform, known: ExaminedManifest) -> Iterator[tuple[Hash, Observation]]:
         for claim in known.claims:

@@ -36,7 +36,7 @@ class OciMirrorSource:
         names: RepositoryNames,
         settings: ClientSettings,
         *,
-        id: str = "",  # noqa: A002 - the port's word
+        id: str = "",  # noqa: A002 - matches SourceRef.id
     ) -> None:
         """`id` defaults to the template up to its first slash."""
         self.ref = SourceRef(
@@ -82,5 +82,6 @@ class OciMirrorSource:
                 f"selecting OCI repository address for {address}: {error.message}",
                 stage=Stage.DISCOVERY,
                 code=ProblemCode.OCI_REPOSITORY_ADDRESS,
-                hint="leave the provider out of this mirror; names with other letters cannot be mapped",
+                hint="exclude this provider from the mirror. Its address cannot be mapped to a valid OCI "
+                "repository name",
             ) from error

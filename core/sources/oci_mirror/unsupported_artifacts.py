@@ -20,12 +20,12 @@ PACKAGE_LABEL: Final = "org.opentofu.package-type"
 """The image label for OpenTofu packages in the first OCI proposal."""
 _LONGEST: Final = 200
 _LOOK: Final = (
-    f"a provider is an index whose artifactType is {PROVIDER}; look whether the repository template leads to the right"
-    " repository"
+    "check that `repository_template` points to the right repository. A provider is an index with "
+    f"`artifactType` {PROVIDER}"
 )
 _PUSH: Final = (
-    "push it with a tool that writes artifactType into the index and into each of its entries, such as a recent oras;"
-    " some registries drop it"
+    "push the provider with a tool that sets `artifactType` on the index and its entries, such as a recent "
+    "`oras`. Some registries strip this field"
 )
 _IS_MODULE: Final = "selected OCI artifact is an OpenTofu module package, not a provider package"
 _DIRECT: Final = (
@@ -48,16 +48,14 @@ def wrong_index(artifact_type: str, *, entries_are_targets: bool) -> BadAnswerEr
         return wrong_kind(f"{_IS_MODULE}: the index has the artifact type “{display_type}”")
     if artifact_type == PROVIDER_TARGET:
         return wrong_kind(
-            f"unexpected artifact type “{display_type}”: it is that of an index's entries, and the index has “{PROVIDER}”",
+            f"unexpected artifact type “{display_type}”: this type is for index entries, and the index needs “{PROVIDER}”",
             hint=_PUSH,
         )
     if artifact_type:
-        return wrong_kind(f"unexpected artifact type “{display_type}”: the index of a provider has “{PROVIDER}”")
-    missing = (
-        f"unexpected artifact type “”: the index has none (“artifactType”), and that of a provider has “{PROVIDER}”"
-    )
+        return wrong_kind(f"unexpected artifact type “{display_type}”: a provider index needs “{PROVIDER}”")
+    missing = f"unexpected artifact type “”: the index has no `artifactType`, but a provider needs “{PROVIDER}”"
     if entries_are_targets:
-        return wrong_kind(f"{missing}, though its entries are typed as a provider's", hint=_PUSH)
+        return wrong_kind(f"{missing}. Its entries have the correct type", hint=_PUSH)
     return wrong_kind(f"{missing}; {_IS_CONTAINER}")
 
 
@@ -67,7 +65,7 @@ def wrong_entries(foreign: tuple[str, ...]) -> BadAnswerError:
     prefix = "provider image manifest has unsupported artifact type"
     if typed:
         return wrong_kind(f"{prefix} “{typed[-1][:_LONGEST]}”, which should be “{PROVIDER_TARGET}”", hint=_PUSH)
-    detail = "the index's entries have none" if foreign else "the index has no entries"
+    detail = "the index entries have no `artifactType`" if foreign else "the index has no entries"
     return wrong_kind(f"{prefix}: {detail}; {_IS_CONTAINER}", hint=_PUSH)
 
 
@@ -79,7 +77,7 @@ def wrong_image(artifact_type: str, config_type: str) -> BadAnswerError:
         return wrong_kind(
             "tag refers directly to image manifest, but OpenTofu providers require an index manifest for"
             " multi-platform support",
-            hint="push an index that names this manifest, and give the tag to the index",
+            hint="push an index that references this manifest, and move the tag to the index",
         )
     if artifact_type:
         return wrong_kind(f"unsupported OCI artifact type “{artifact_type[:_LONGEST]}”; {_DIRECT}")
@@ -112,4 +110,4 @@ def wrong_label(value: str) -> BadAnswerError | None:
         return None
     if value in _MODULE_LABELS:
         return wrong_kind(f"this package is an OpenTofu module, not a provider: its label {PACKAGE_LABEL} is “{value}”")
-    return wrong_kind(f"the label {PACKAGE_LABEL} is “{value[:_LONGEST]}”, which is no kind of package that is known")
+    return wrong_kind(f"unknown package type “{value[:_LONGEST]}” in label {PACKAGE_LABEL}")

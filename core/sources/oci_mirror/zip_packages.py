@@ -31,7 +31,7 @@ from lockwarden.core.values.severity import Severity
 
 READ_AHEAD: Final = 64
 """Maximum manifests prefetched for their claimed hashes. Go supports fewer platforms than this."""
-_OTHER_BYTES: Final = "what the registry gives out does not have this digest"
+_OTHER_BYTES: Final = "the package in the registry does not match this digest"
 
 
 @dataclass(kw_only=True)
@@ -89,7 +89,9 @@ class ZipPackages:
         except SourceError as error:
             return _Target(platform=platform, entry=entries[0], error=error)
         except BodyError as error:
-            return _Target(platform=platform, entry=entries[0], refusal=f"invalid manifest content: it {error}")
+            return _Target(
+                platform=platform, entry=entries[0], refusal=f"invalid manifest content: the document {error}"
+            )
         return _Target(platform=platform, entry=entries[0], manifest=manifest, choice=choice, refusal=choice.refusal)
 
     def _described(self, target: _Target) -> ExaminedManifest:
@@ -123,8 +125,8 @@ class ZipPackages:
             yield Problem(
                 code=target.error.code or ProblemCode.PACKAGE_FAILED,
                 severity=Severity.WARNING,
-                message=f"the {target.platform} package that {self.source.id} names could not be had:"
-                f" {target.error.message}",
+                message=f"cannot fetch the manifest for the {target.platform} package from {self.source.id}: "
+                f"{target.error.message}",
                 hint=target.error.hint,
                 cause=self._identify(target.error, target.manifest_digest),
                 source=self.source.id,
@@ -133,17 +135,17 @@ class ZipPackages:
             yield Problem(
                 code=ProblemCode.OCI_PACKAGE_REFUSED,
                 severity=Severity.WARNING,
-                message=f"the {target.platform} package of {self.source.id} is refused by the client: {target.refusal}",
-                hint="whoever pushed it has to push it anew, as OpenTofu expects it",
+                message=f"OpenTofu will reject the {target.platform} package from {self.source.id}: {target.refusal}",
+                hint="ask the publisher to push the provider again in OpenTofu's OCI layout",
                 source=self.source.id,
             )
         if any(layer.urls for layer in target.layers):
             yield Problem(
                 code=ProblemCode.OCI_FOREIGN_URLS,
                 severity=Severity.WARNING,
-                message=f"the manifest of the {target.platform} package in {self.source.id} names other places for its"
-                " content (“urls”); nobody asks there",
-                hint="such places are outside of the registry's control; ask who pushed it",
+                message=f"the manifest for the {target.platform} package in {self.source.id} lists external `urls`, "
+                "which are ignored",
+                hint="ask the publisher why the manifest refers to locations outside the registry",
                 source=self.source.id,
             )
 
@@ -167,7 +169,7 @@ class ZipPackages:
             code=error.code or ProblemCode.PACKAGE_FAILED,
             cause=self._identify(error, known.manifest_digest),
             severity=Severity.WARNING,
-            message=f"the {platform} package that {self.source.id} names could not be had: {error.message}",
+            message=f"cannot download the {platform} package from {self.source.id}: {error.message}",
             hint=error.hint,
             source=self.source.id,
         )
@@ -220,8 +222,8 @@ class ZipPackages:
         return Problem(
             code=ProblemCode.DIGEST_MISMATCH,
             severity=Severity.ERROR,
-            message=f"the {platform} package of {self.source.id}: {wrong}; the registry gave out bytes with {given}",
-            hint="do not use this registry before somebody has found out who changed its answer",
+            message=f"digest mismatch for {platform} on {self.source.id}: {wrong} (computed {given})",
+            hint="do not use this registry until you know why the content changed",
             source=self.source.id,
         )
 

@@ -19,8 +19,8 @@ PROVIDERS: Final = "providers.v1"
 """The only supported version of the provider registry protocol."""
 WELL_KNOWN: Final = "/.well-known/terraform.json"
 _OTHERS_ANSWER: Final = (
-    "this host is a provider registry, so a proxy, a filter or an entry for its name may answer in its place: look at"
-    " what it answers to a browser here, or try from another network"
+    "this host is a public registry, so a proxy, firewall or DNS override may be intercepting the request. "
+    "Open it in a browser, or try another network"
 )
 
 
@@ -37,7 +37,7 @@ def providers_service(services: Mapping[str, Any], *, base: str, host: Hostname,
         raise _not_offered(services, host, said)
     value = services[PROVIDERS]
     if not isinstance(value, str) or not value:
-        raise _unusable(host, "it is null" if value is None else "it is not a text, or an empty one")
+        raise _unusable(host, "it is null" if value is None else "expected a non-empty string")
     return resolved(base, value, stage=Stage.DISCOVERY)
 
 
@@ -49,29 +49,29 @@ def configured_service(services: Mapping[str, str | None], host: Hostname) -> st
     """
     value = services.get(PROVIDERS)
     if not value:
-        raise _block_unusable(host, f"no URL for {PROVIDERS}", "add the URL of its provider registry to the block")
+        raise _block_unusable(host, f"no URL for `{PROVIDERS}`", "add the provider registry's URL")
     try:
         return resolved(discovery_url(host), value, stage=Stage.DISCOVERY, by_operator=True)
     except BadAnswerError as error:
-        raise _block_unusable(host, "a text that is no URL", "correct the URL in the block") from error
+        raise _block_unusable(host, "an invalid URL", "correct the URL") from error
 
 
 def _block_unusable(host: Hostname, what: str, remedy: str) -> BadAnswerError:
     return BadAnswerError(
-        f"the host block for {host.display} in the CLI configuration has {what}",
+        f"the `host` block for {host.display} in the CLI configuration has {what}",
         stage=Stage.DISCOVERY,
         code=ProblemCode.HOST_BLOCK_UNUSABLE,
-        hint=f"{remedy}, or remove it so that the host itself is asked",
+        hint=f"{remedy}, or remove the `host` block to use service discovery",
     )
 
 
 def mirror_instead(error: NotThereError, mirror: str) -> NotThereError:
     """Extend a discovery error to explain that the host appears to be a network mirror."""
     return NotThereError(
-        f"{error.message}, but answers as a network mirror does; give {mirror} as a source of its own",
+        f"{error.message}, but it appears to be a network mirror. To query it, use `--source {mirror}`",
         stage=error.stage,
         code=error.code,
-        hint="the host in a provider's address is that of its origin registry, never a mirror's",
+        hint="use the origin registry's hostname in the provider address, not the mirror's",
     )
 
 
@@ -79,10 +79,10 @@ def _not_offered(services: Mapping[str, Any], host: Hostname, said: str) -> Sour
     other_versions = sorted(name for name in services if name.startswith("providers."))
     if other_versions:
         return BadAnswerError(
-            f"{host.display} offers its provider registry only as {', '.join(other_versions[:4])}, which is another protocol",
+            f"{host.display} offers only unsupported registry protocol versions: {', '.join(other_versions[:4])}",
             stage=Stage.DISCOVERY,
             code=ProblemCode.REGISTRY_PROTOCOL_UNKNOWN,
-            hint="neither client knows it; ask who runs the registry whether it offers providers.v1, too",
+            hint="ask the registry's administrator to enable `providers.v1`, which Terraform and OpenTofu require",
         )
     return NotThereError(
         f"{host.display} does not offer a provider registry{quoted(said)}",
@@ -90,15 +90,15 @@ def _not_offered(services: Mapping[str, Any], host: Hostname, said: str) -> Sour
         code=ProblemCode.NO_PROVIDER_REGISTRY,
         hint=_OTHERS_ANSWER
         if host.ascii in DEFAULT_REGISTRIES
-        else "check the host in the provider's address, and whether it wants credentials first; "
-        "a mirror's URL has to be given as a source of its own",
+        else "check the hostname in the provider address, and whether the host requires credentials. If it is a "
+        "mirror, pass its URL with `--source`",
     )
 
 
 def _unusable(host: Hostname, why: str) -> BadAnswerError:
     return BadAnswerError(
-        f"the URL of the provider registry of {host.display} cannot be used: {why}",
+        f"invalid provider registry URL in the discovery document of {host.display}: {why}",
         stage=Stage.DISCOVERY,
         code=ProblemCode.URL_REFUSED,
-        hint="ask who runs the registry to correct its discovery document",
+        hint="ask the registry's administrator to fix `/.well-known/terraform.json`",
     )

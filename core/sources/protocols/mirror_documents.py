@@ -84,7 +84,7 @@ def read_archives(body: bytes) -> tuple[MirrorArchive, ...]:
 
 def _archive(key: str, entry: _ArchiveBody) -> MirrorArchive:
     _limit(len(entry.hashes), MAX_HASHES, "hashes for one platform")
-    _limit(max(map(len, (key, entry.url, *entry.hashes))), MAX_TEXT, "characters in one text")
+    _limit(max(map(len, (key, entry.url, *entry.hashes))), MAX_TEXT, "characters in one string")
     hashes: dict[Hash, None] = {}
     malformed: list[str] = []
     for text in entry.hashes:

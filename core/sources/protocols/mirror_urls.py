@@ -33,9 +33,9 @@ def archive_url(document: str, written: str) -> str:
     """
     if not written:
         raise BadAnswerError(
-            "the mirror gives no URL for the package",
+            "the mirror lists no URL for the package",
             stage=Stage.ARCHIVES,
             code=ProblemCode.URL_MISSING,
-            hint="ask who runs the mirror to complete its list of archives",
+            hint="ask the mirror's administrator to add the archive's `url`",
         )
     return resolved(document, written, stage=Stage.ARCHIVES)

@@ -205,7 +205,7 @@ def read_package_metadata(body: bytes) -> MetadataAnswer:
         response.shasums_signature_url,
         *response.protocols,
     )
-    _limit(max(map(len, texts)), MAX_TEXT, "characters in one text")
+    _limit(max(map(len, texts)), MAX_TEXT, "characters in one string")
     return MetadataAnswer(
         protocols=tuple(response.protocols),
         os=response.os,
@@ -225,26 +225,26 @@ def read_package_metadata(body: bytes) -> MetadataAnswer:
 def _armors(keys: Sequence[_KeyBody | None]) -> Iterator[str]:
     for key in keys:
         if key is None:
-            raise BodyError("has null in place of a signing key, on which both clients crash")
+            raise BodyError("contains a null signing key, which crashes Terraform and OpenTofu")
         yield key.ascii_armor
 
 
 def _read_packages(body: bytes) -> UnsignedPackages:
     try:
         entries = read_json(body, _PackagesBody).packages
-        _limit(len(entries), MAX_PLATFORMS, "platforms in “packages”")
-        _limit(sum(len(entry.hashes) for entry in entries.values()), MAX_HASHES, "hashes in “packages”")
+        _limit(len(entries), MAX_PLATFORMS, "platforms in `packages`")
+        _limit(sum(len(entry.hashes) for entry in entries.values()), MAX_HASHES, "hashes in `packages`")
     except BodyError as error:
         return UnsignedPackages(flaw=str(error))
     claims: list[PackageClaim] = []
     errors: list[str] = []
     for key, entry in entries.items():
         hashes, malformed = _hashes(entry.hashes)
-        errors += [f"has a hash without a scheme in “packages”: “{_short(text)}”" for text in malformed]
+        errors += [f"has a hash without a scheme in `packages`: “{_short(text)}”" for text in malformed]
         try:
             claims.append(PackageClaim(platform=Platform.parse(key), hashes=hashes, size=entry.package_size))
         except InvalidPlatformError:
-            errors.append(f"names a platform in “packages” that is none: “{_short(key)}”")
+            errors.append(f"has an invalid platform in `packages`: “{_short(key)}”")
     return UnsignedPackages(claims=tuple(claims), flaw=errors[0] if errors else "")
 
 
@@ -256,14 +256,14 @@ def _read_extra(body: bytes) -> ExtraHashes:
         if isinstance(value, dict):
             return _by_zh(msgspec.convert(value, dict[str, list[str]]))
         flat, malformed = _hashes(msgspec.convert(value, list[str]))
-        _limit(len(flat), MAX_HASHES, "hashes in “hashes”")
+        _limit(len(flat), MAX_HASHES, "hashes in `hashes`")
     except (msgspec.ValidationError, BodyError) as error:
-        return ExtraHashes(flaw=f"has a property “hashes” that cannot be read: {error}")
+        return ExtraHashes(flaw=f"has an invalid `hashes` field: {error}")
     return ExtraHashes(flat=flat, flaw=_malformed(malformed))
 
 
 def _by_zh(entries: Mapping[str, list[str]]) -> ExtraHashes:
-    _limit(sum(len(texts) for texts in entries.values()) + len(entries), MAX_HASHES, "hashes in “hashes”")
+    _limit(sum(len(texts) for texts in entries.values()) + len(entries), MAX_HASHES, "hashes in `hashes`")
     pairs: list[tuple[Hash, tuple[Hash, ...]]] = []
     malformed: list[str] = []
     for key, texts in entries.items():
@@ -288,7 +288,7 @@ def _hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
 
 
 def _malformed(texts: tuple[str, ...]) -> str:
-    return f"has a hash without a scheme in “hashes”: “{_short(texts[0])}”" if texts else ""
+    return f"has a hash without a scheme in `hashes`: “{_short(texts[0])}”" if texts else ""
 
 
 def _short(text: str) -> str:

@@ -39,11 +39,11 @@ def _refusals(
         yield from _of_packages(answer, size)
     yield from _of_line(answer, listed)
     if zh.value != answer.digest:
-        yield f"the archive has the wrong checksum: sha256 {zh.value} instead of {answer.digest}"
+        yield f"checksum mismatch: the archive has SHA-256 {zh.value}, expected {answer.digest}"
     if listed.conclusion.kind is ConclusionKind.REFUSED:
         yield f"it is not signed with a valid signing key: {listed.conclusion.reason}"
     if listed.sums.crash_line is not None:
-        yield f"the client crashes on the empty line {listed.sums.crash_line} of {listed.document.name}"
+        yield f"`init` crashes on the blank line {listed.sums.crash_line} of {listed.document.name}"
 
 
 def _of_answer(answer: PlatformAnswer, settings: ClientSettings) -> Iterator[str]:
@@ -51,11 +51,11 @@ def _of_answer(answer: PlatformAnswer, settings: ClientSettings) -> Iterator[str
     if rejection := answer.protocol_refusal:
         yield rejection
     if answer.other_target:
-        yield f"the registry answers with a package for {answer.other_target} instead of {answer.platform}"
+        yield f"the registry returned a package for {answer.other_target} instead of {answer.platform}"
     if not answer.digest:
-        yield f"the registry's answer has an invalid SHA-256 digest “{metadata.shasum[:80]}”"
+        yield f"the registry's response has an invalid SHA-256 digest “{metadata.shasum[:80]}”"
     if settings.client is Client.OPENTOFU and metadata.packages.flaw:
-        yield f"the registry's answer {metadata.packages.flaw}"
+        yield f"the registry's response {metadata.packages.flaw}"
 
 
 def _of_packages(answer: PlatformAnswer, size: int) -> Iterator[str]:
@@ -64,22 +64,22 @@ def _of_packages(answer: PlatformAnswer, size: int) -> Iterator[str]:
         return
     claim = packages.claim(answer.platform)
     if claim is None:
-        yield f"the registry's “packages” lack the platform {answer.platform}"
+        yield f"the registry's `packages` object has no entry for {answer.platform}"
     else:
         yield from _of_claim(claim, answer.metadata.shasum, size)
 
 
 def _of_claim(claim: PackageClaim, shasum: str, size: int) -> Iterator[str]:
     if claim.size <= 0:
-        yield f"the registry's “packages” give an invalid package size {claim.size}"
+        yield f"the registry's `packages` object has an invalid package size {claim.size}"
     elif claim.size != size:
-        yield f"the registry's “packages” promise {claim.size} bytes, and {size} came"
+        yield (f"size mismatch: the registry's `packages` object lists {claim.size} bytes, but the package has {size}")
     values = [hash_.value for hash_ in claim.hashes if hash_.scheme == ZH]
     for value in values:
         if value != shasum:
-            yield f"the registry's “packages” list zh:{value} where its answer promises sha256 {shasum}"
+            yield f"the registry's `packages` object lists zh:{value}, but its `shasum` is {shasum}"
     if not values:
-        yield f"the registry's “packages” list no zh hash for {claim.platform}"
+        yield f"the registry's `packages` object has no zh hash for {claim.platform}"
 
 
 def _of_line(answer: PlatformAnswer, listed: SignedSums) -> Iterator[str]:
@@ -91,6 +91,6 @@ def _of_line(answer: PlatformAnswer, listed: SignedSums) -> Iterator[str]:
         yield f"{listed.document.name} has no valid hash for “{name}”: line {line.number} {line.reason}"
     elif line.hash.value != answer.digest:
         yield (
-            f"{listed.document.name} line {line.number} has sha256 {line.hash.value} for “{name}”, "
-            f"the registry's answer {answer.digest}"
+            f"checksum mismatch for “{name}”: {listed.document.name} line {line.number} lists "
+            f"{line.hash.value}, but the registry reports {answer.digest}"
         )

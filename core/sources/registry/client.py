@@ -57,8 +57,8 @@ CLIENT_VERSIONS: Final = MappingProxyType({Client.OPENTOFU: "1.12.6", Client.TER
 _OK: Final = 200
 _NOT_FOUND: Final = 404
 _NO_ACCESS: Final = frozenset({401, 403})
-_WHOLE: Final = "read the address letter by letter; the provider's author knows whether it is published there"
-_ASK: Final = "ask who runs the registry, or the provider's author"
+_WHOLE: Final = "check the provider address for typos, and that the provider is published on this registry"
+_ASK: Final = "contact the registry's administrator or the provider's publisher"
 _JSON: Final = frozenset({"application/json"})
 _ANYTHING: Final = "x"
 _UNESCAPED: Final = "$&+,:;=@"
@@ -119,7 +119,7 @@ class RegistryClient:
         try:
             return read_versions(document.body)
         except BodyError as error:
-            raise _malformed(f"the list of versions of {address}", error, Stage.VERSIONS) from error
+            raise _malformed(f"the version list for {address}", error, Stage.VERSIONS) from error
 
     async def metadata(self, address: ProviderAddress, version: Version, platform: Platform) -> PlatformAnswer:
         """Fetch a package's metadata. Raises NotThereError if the platform has no package."""
@@ -226,20 +226,20 @@ class RegistryClient:
             raise _status(document, stage)
         if document.credentials_sent:
             raise NoAnswerError(
-                f"{host.display} rejected the given credentials ({_said(document)})",
+                f"{host.display} rejected the given credentials: {_said(document)}",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REJECTED,
                 hint=if_refused(document, host),
             )
         if host.ascii in DEFAULT_REGISTRIES:
             raise NoAnswerError(
-                f"{host.display} refused the request ({_said(document)})",
+                f"{host.display} refused the request: {_said(document)}",
                 stage=stage,
                 code=ProblemCode.ACCESS_REFUSED,
                 hint=if_refused(document, host),
             )
         raise NoAnswerError(
-            f"{host.display} requires authentication credentials ({_said(document)})",
+            f"{host.display} requires authentication credentials: {_said(document)}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
             hint=if_refused(document, host),
@@ -255,10 +255,10 @@ def _said(document: HttpDocument) -> str:
 def _status(document: HttpDocument, stage: Stage) -> SourceError:
     # Transient statuses have already been retried, so the hint does not suggest trying again.
     return NoAnswerError(
-        f"{redacted(document.url)} answered {_said(document)}",
+        f"{redacted(document.url)} returned {_said(document)}",
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
-        hint="ask who runs the registry, and whether a proxy or a filter on the way answers in its place",
+        hint="check whether a proxy or firewall is intercepting the request, or contact the registry's administrator",
     ).with_response(status=document.status, host=host_of(readable(document.url)))
 
 
@@ -269,5 +269,5 @@ def _malformed(what: str, error: BodyError, stage: Stage) -> SourceError:
         f"{what} {error}",
         stage=stage,
         code=ProblemCode.ANSWER_MALFORMED,
-        hint="a proxy or a log-in page may answer in its place",
+        hint="check whether a proxy or login page is intercepting the request",
     )

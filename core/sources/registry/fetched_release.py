@@ -48,7 +48,7 @@ from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.core.values.versions import Version
 
 _T = TypeVar("_T")
-_UNLISTED: Final = "its list of checksums could not be checked"
+_UNLISTED: Final = "its SHA256SUMS file could not be checked"
 
 
 class _FromSums(Struct, frozen=True, kw_only=True):
@@ -193,7 +193,7 @@ class FetchedRelease(Struct, kw_only=True):
     def _why_unused(self, platform: Platform) -> str:
         checksums = self.lists.get(platform)
         if isinstance(checksums, SignedSums):
-            return f"{checksums.document.name} cannot be used: {checksums.refused}" if checksums.refused else ""
+            return f"{checksums.document.name} was rejected: {checksums.refused}" if checksums.refused else ""
         return _UNLISTED
 
     @property
@@ -303,7 +303,7 @@ class FetchedRelease(Struct, kw_only=True):
                 cause=self._identify_unusable(platform),
             )
         if isinstance(response, PlatformAnswer) and (other := response.other_release or response.other_file):
-            detail = f"the registry answers with a file of {other[:80]}"
+            detail = f"the registry returned a file of {other[:80]}"
             return PackageFacts(
                 platform=platform, outcome=Outcome.NO_ANSWER, detail=detail, cause=self._identify_unusable(platform)
             )
@@ -366,16 +366,16 @@ class FetchedRelease(Struct, kw_only=True):
             (checksums.document.name for checksums in self.decisive if platform in checksums.platforms), ""
         )
         sums_message = (
-            f"{sums_name} names the {platform} package of {self.version}, but the registry says that it has none"
+            f"{sums_name} lists a {platform} package for {self.version}, but the registry reports it as not found"
         )
         versions_message = (
-            f"the registry's list of versions names {platform} for {self.version}, but there is no package for it"
+            f"the registry lists {platform} as a platform of {self.version}, but reports its package as not found"
         )
         return Problem(
             code=ProblemCode.PLATFORM_MISSING,
             severity=Severity.WARNING,
             message=sums_message if sums_name else versions_message,
-            hint=answer.hint or "ask who runs the registry",
+            hint=answer.hint or "contact the registry's administrator",
             source=self.ref.id,
         )
 

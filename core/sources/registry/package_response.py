@@ -79,10 +79,10 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
         """Make a URL from this response absolute. Raises BadAnswerError if it is missing or invalid."""
         if not url:
             raise BadAnswerError(
-                f"the registry's answer for {self.platform} names no URL for the {stage.label}",
+                f"the registry's response for {self.platform} has no URL for the {stage.label}",
                 stage=stage,
                 code=ProblemCode.URL_MISSING,
-                hint="ask who runs the registry to correct its answer",
+                hint="contact the registry's administrator",
             )
         return resolved(self.url, url, stage=stage)
 
@@ -94,8 +94,11 @@ class PlatformAnswer(Struct, frozen=True, kw_only=True):
             try:
                 versions.append(Version.parse(text))
             except InvalidVersionError:
-                return f"the registry's answer has an invalid protocol version “{text[:80]}”"
+                return f"the registry's response has an invalid protocol version “{text[:80]}”"
         if not versions or any(LOWEST_PROTOCOL <= version.major <= HIGHEST_PROTOCOL for version in versions):
             return ""
         version_names = ", ".join(f"{version.major}.{version.minor}" for version in versions[:8])
-        return f"it speaks provider protocol {version_names}, and the clients {LOWEST_PROTOCOL} and {HIGHEST_PROTOCOL}"
+        return (
+            f"it uses plugin protocol {version_names}, but Terraform and OpenTofu support only {LOWEST_PROTOCOL} and "
+            f"{HIGHEST_PROTOCOL}"
+        )

@@ -71,17 +71,17 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         """Why the package is not accepted as the registry's, or an empty string."""
         name = self.listed.document.name
         if self.zh.value != self.answer.digest:
-            return "its bytes are not what the registry's answer promises"
+            return "the package does not match the checksum in the registry's response"
         if self.listed.refused:
-            return f"{name} cannot be used: {self.listed.refused}"
+            return f"{name} was rejected: {self.listed.refused}"
         if not self.listed_hashes:
-            return f"{name} does not list it"
+            return f"the package is not listed in {name}"
         if self.names & self.conflicts:
             return f"the registry lists several hashes for {min(self.names & self.conflicts)}"
         if self.zh not in self.listed_hashes:
             if self.beside:
-                return f"{name} has it beside the {self.answer.platform} package, not as that"
-            return f"its bytes are not what {name} lists"
+                return f"{name} lists it as a different file, not as the {self.answer.platform} package"
+            return f"the package does not match its checksum in {name}"
         return self.beyond
 
     @property
@@ -107,7 +107,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         if rejection:
             return rejection
         if self.facts is None:
-            return f"it is no archive: {self.flaw}"
+            return f"it is not a valid archive: {self.flaw}"
         return archive_refusal(self.facts, self.listed.address.type)
 
     def observations(self) -> Iterator[tuple[Hash, Observation]]:
@@ -135,34 +135,40 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         platform, name = self.answer.platform, self.listed.document.name
         digest, metadata = self.answer.digest, self.answer.metadata
         listed = sorted(hash_.value for hash_ in self.listed_hashes)
-        mismatch_hint = "the registry may be stale, or the release was made anew, or somebody changed one of them"
+        mismatch_hint = (
+            "compare with the publisher's release. The registry may be stale, or the release may have been "
+            "republished or tampered with"
+        )
         if not listed:
             yield (
                 ProblemCode.PACKAGE_NOT_LISTED,
                 Severity.ERROR,
                 f"{name} has no hash for the {platform} package “{metadata.filename}”",
-                "the clients look for exactly this name; nothing signed speaks of the package",
+                (
+                    "contact the registry's administrator. `init` needs an entry with this exact name, and no "
+                    "signature covers the package"
+                ),
             )
         elif metadata.filename not in self.listed.sums.by_name:
             yield (
                 ProblemCode.PACKAGE_LISTED_OTHERWISE,
                 Severity.WARNING,
                 (
-                    f"the registry calls the {platform} package “{metadata.filename[:120]}”, which is not what {name} "
-                    "calls it"
+                    f"the registry names the {platform} package “{metadata.filename[:120]}”, but {name} "
+                    "lists it under a different name"
                 ),
-                "the clients look for exactly this name and refuse the package; ask who runs the registry",
+                "contact the registry's administrator. `init` rejects the package unless the names match exactly",
             )
         if listed and digest and digest not in listed:
-            file_note = f" as “{metadata.filename[:120]}”, a file beside that package" if self.beside else ""
+            file_note = f" (for a different file, “{metadata.filename[:120]}”)" if self.beside else ""
             yield (
                 ProblemCode.SHASUM_CONTRADICTS_SUMS,
                 Severity.ERROR,
                 (
-                    f"for {platform} the registry's answer promises sha256 {digest}{file_note} and {name} "
-                    f"{' and '.join(listed)}; the package has {self.zh.value}"
+                    f"checksum mismatch for {platform}: the registry reports {digest}{file_note}, but {name} "
+                    f"lists {' and '.join(listed)}. The package has {self.zh.value}"
                 ),
-                "the clients take it, since the list has a file of that name; ask who runs the registry"
+                "contact the registry's administrator. `init` accepts this file because its name is in SHA256SUMS"
                 if self.beside
                 else mismatch_hint,
             )
@@ -170,13 +176,16 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             yield (
                 ProblemCode.PACKAGE_CONTRADICTS_SHASUM,
                 Severity.ERROR,
-                f"the {platform} package has sha256 {self.zh.value} where the registry promises {digest}",
+                (
+                    f"checksum mismatch: the {platform} package has SHA-256 {self.zh.value}, but the registry "
+                    f"reports {digest}"
+                ),
                 self.flaw or mismatch_hint,
             )
         yield from self._size_problems()
         if self.facts is None:
-            message = f"what {self.source} gives out for {platform} is no package: {self.flaw}"
-            yield (ProblemCode.PACKAGE_NOT_AN_ARCHIVE, Severity.ERROR, message, "look at what the URL gives out")
+            message = f"the {platform} package from {self.source} is not a valid archive: {self.flaw}"
+            yield (ProblemCode.PACKAGE_NOT_AN_ARCHIVE, Severity.ERROR, message, "check what the download URL serves")
 
     def _size_problems(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         claim = self.answer.metadata.packages.claim(self.answer.platform)
@@ -184,8 +193,11 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             yield (
                 ProblemCode.PACKAGE_SIZE_DIFFERS,
                 Severity.ERROR,
-                f"the registry says that the {claim.platform} package has {claim.size} bytes, and it has {self.size}",
-                "OpenTofu refuses it; ask who runs the registry to read the package anew",
+                (
+                    f"size mismatch: the registry reports {claim.size} bytes for the {claim.platform} package, "
+                    f"but it has {self.size}"
+                ),
+                "ask the registry's administrator to re-index the package. OpenTofu rejects it",
             )
 
 
@@ -199,43 +211,63 @@ def _answer_problems(
     answer: PlatformAnswer, settings: ClientSettings
 ) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     platform, metadata = answer.platform, answer.metadata
-    contact_hint = "ask who runs the registry"
+    contact_hint = "contact the registry's administrator"
     if answer.other_release:
         message = (
-            f"asked for {answer.type_name} {answer.version} for {platform}, the registry answers with "
-            f"“{metadata.filename[:120]}”, a file of {answer.other_release[:80]}"
+            f"requested {answer.type_name} {answer.version} for {platform}, but the registry returned "
+            f"“{metadata.filename[:120]}”, which belongs to {answer.other_release[:80]}"
         )
         yield (
             ProblemCode.ANSWER_FOR_OTHER_RELEASE,
             Severity.ERROR,
             message,
-            f"nothing that this answer leads to counts; {contact_hint}",
+            f"{contact_hint}. Lockwarden ignores this response and the files it links to",
         )
     if answer.other_target:
-        message = f"asked for {platform}, the registry answers with a package for {answer.other_target[:80]}"
-        yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, message, f"the clients refuse it; {contact_hint}")
+        message = f"requested {platform}, but the registry returned a package for {answer.other_target[:80]}"
+        yield (
+            ProblemCode.ANSWER_FOR_OTHER_PLATFORM,
+            Severity.ERROR,
+            message,
+            f"{contact_hint}. `init` rejects this response",
+        )
     elif answer.other_file:
         message = (
-            f"asked for {platform}, the registry answers with “{metadata.filename[:120]}”, the package for "
+            f"requested {platform}, but the registry returned “{metadata.filename[:120]}”, the package for "
             f"{answer.other_file}"
         )
-        hint = f"nothing that this answer leads to counts, and the clients take it; {contact_hint}"
+        hint = f"{contact_hint}. Lockwarden ignores this response, but `init` accepts it"
         yield (ProblemCode.ANSWER_FOR_OTHER_PLATFORM, Severity.ERROR, message, hint)
     if not answer.digest:
-        message = f"the registry's answer for {platform} has no SHA-256 digest: “{metadata.shasum[:80]}”"
-        yield (ProblemCode.ANSWER_WITHOUT_DIGEST, Severity.ERROR, message, f"the clients refuse it; {contact_hint}")
+        message = f"the registry's response for {platform} has an invalid SHA-256 digest: “{metadata.shasum[:80]}”"
+        yield (
+            ProblemCode.ANSWER_WITHOUT_DIGEST,
+            Severity.ERROR,
+            message,
+            f"{contact_hint}. `init` rejects this response",
+        )
     if rejection := answer.protocol_refusal:
-        message = f"the clients cannot use the {platform} package: {rejection}"
+        message = f"`init` will reject the {platform} package: {rejection}"
         yield (ProblemCode.PROTOCOL_UNSUPPORTED, Severity.WARNING, message, "choose a newer version of the provider")
     if metadata.surplus_keys:
-        message = f"the registry offers {metadata.surplus_keys} signing keys too many; only the first are looked at"
+        message = f"the registry offers too many signing keys, so Lockwarden ignored the last {metadata.surplus_keys}"
         yield (ProblemCode.TOO_MANY_SIGNING_KEYS, Severity.WARNING, message, contact_hint)
     if settings.client is not Client.OPENTOFU or not metadata.packages.claims:
         return
     claim = metadata.packages.claim(platform)
     if claim is None:
-        message = f"the registry's “packages” lack the platform {platform}"
-        yield (ProblemCode.PACKAGES_INCOMPLETE, Severity.WARNING, message, f"OpenTofu refuses it; {contact_hint}")
+        message = f"the registry's `packages` object has no entry for {platform}"
+        yield (
+            ProblemCode.PACKAGES_INCOMPLETE,
+            Severity.WARNING,
+            message,
+            f"{contact_hint}. OpenTofu rejects this package",
+        )
     elif claim.size <= 0:
-        message = f"the registry's “packages” say that the {platform} package has {claim.size} bytes"
-        yield (ProblemCode.PACKAGE_SIZE_INVALID, Severity.WARNING, message, f"OpenTofu refuses it; {contact_hint}")
+        message = f"the registry's `packages` object has an invalid size for {platform}: {claim.size} bytes"
+        yield (
+            ProblemCode.PACKAGE_SIZE_INVALID,
+            Severity.WARNING,
+            message,
+            f"{contact_hint}. OpenTofu rejects this package",
+        )

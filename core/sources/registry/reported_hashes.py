@@ -23,7 +23,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _SHOWN = 5
-_OPEN = "no list of checksums that could be read names such a package"
+_OPEN = "the package is not in any SHA256SUMS file that could be read"
 
 
 class _Report(Struct, frozen=True, kw_only=True):
@@ -115,7 +115,8 @@ class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
                 code=ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS,
                 severity=Severity.ERROR,
                 message=message,
-                hint="the registry may be stale, or somebody changed one of the two; compare with the author's release",
+                hint="compare with the publisher's release. The registry's data may be stale or may have been "
+                "tampered with",
                 source=self.source,
             )
         errors = [
@@ -127,8 +128,8 @@ class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
             yield Problem(
                 code=ProblemCode.REPORTED_HASHES_UNREADABLE,
                 severity=Severity.WARNING,
-                message=f"the registry's answer {error}",
-                hint="the hashes that it means to report there are not used; ask who runs the registry",
+                message=f"the registry's response {error}",
+                hint="contact the registry's administrator. The malformed hashes are ignored",
                 source=self.source,
             )
 
@@ -161,15 +162,15 @@ class RegistryReports(Struct, frozen=True, kw_only=True, dict=True):
     def _against_claim(self, claim: PackageClaim) -> str:
         archives = frozenset(hash_ for hash_ in claim.hashes if hash_.scheme == ZH)
         if (listed := self.listed_for.get(claim.platform)) is not None:
-            return f"SHA256SUMS lists another archive for {claim.platform}" if archives - listed else ""
+            return f"SHA256SUMS lists a different checksum for {claim.platform}" if archives - listed else ""
         if rejection := next((rejection for zh in sorted(archives) if (rejection := self._against_zh(zh))), ""):
             return rejection
         # If no file name has a platform, an archive that belongs to no other platform may be this one's.
         if archives and self._nameless and archives.isdisjoint(frozenset().union(*self.listed_for.values())):
             return ""
-        return f"SHA256SUMS names no package for {claim.platform}" if self.complete else _OPEN
+        return f"SHA256SUMS lists no package for {claim.platform}" if self.complete else _OPEN
 
     def _against_zh(self, hash_: Hash) -> str:
         if hash_.scheme != ZH or hash_ in self.listed:
             return ""
-        return "SHA256SUMS does not list such an archive" if self.complete else _OPEN
+        return "SHA256SUMS does not list this checksum" if self.complete else _OPEN

@@ -59,18 +59,21 @@ def _beyond_the_states(listed: SignedSums) -> Iterator[_Told]:
         yield (
             ProblemCode.SIGNATURE_WEAK_DIGEST,
             Severity.WARNING,
-            f"a signature of {listed.document.name} rests on {' and '.join(weak)}, for which forgeries can be computed",
-            "ask the provider's author to sign with SHA-256 or better",
+            (
+                f"a signature on {listed.document.name} uses a weak digest algorithm ({' and '.join(weak)}) and "
+                "could be forged"
+            ),
+            "ask the publisher to sign with SHA-256 or stronger",
         )
     if listed.signers and listed.conclusion.kind is ConclusionKind.REFUSED:
         yield (
             ProblemCode.CLIENT_REFUSES_SIGNATURE,
             Severity.WARNING,
             (
-                f"{CLIENT_NAMES[listed.settings.client]} refuses this release because {listed.conclusion.reason}, "
-                "though another offered key stands behind it"
+                f"{CLIENT_NAMES[listed.settings.client]} rejects this release because "
+                f"{listed.conclusion.reason}, although another of the registry's keys verifies the signature"
             ),
-            "ask who runs the registry to remove the key that is in the way",
+            "ask the registry's administrator to remove the failing key",
         )
 
 
@@ -80,14 +83,17 @@ def _no_key(listed: SignedSums) -> _Told:
         return (
             ProblemCode.SIGNING_SKIPPED,
             Severity.WARNING,
-            f"{host} offers no signing key for this provider, so nobody vouches for {listed.document.name}",
-            "compare with a registry that has the author's key, and set OPENTOFU_ENFORCE_GPG_VALIDATION=true to refuse",
+            f"{host} has no signing key for this provider, so {listed.document.name} is not authenticated",
+            (
+                "compare with a registry that has the publisher's key. To reject unsigned providers, set "
+                "`OPENTOFU_ENFORCE_GPG_VALIDATION=true`"
+            ),
         )
     return (
         ProblemCode.SIGNING_KEY_MISSING,
         Severity.ERROR,
-        f"{host} offers no signing key for this provider, and {CLIENT_NAMES[listed.settings.client]} refuses that",
-        "ask who runs the registry to add the author's public key",
+        f"{host} has no signing key for this provider, so {CLIENT_NAMES[listed.settings.client]} will reject it",
+        "ask the registry's administrator to add the publisher's public key",
     )
 
 
@@ -97,8 +103,8 @@ def _bad(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told
         return (
             ProblemCode.SIGNATURE_BAD,
             weight,
-            f"the signature of {name} by {judgement.key_id} is bad: {judgement.detail}",
-            "the clients refuse it as well; ask the author to sign the list again",
+            f"bad signature on {name} from key {judgement.key_id}: {judgement.detail}",
+            "ask the publisher to sign the checksums again. `init` also rejects this signature",
         )
     signature_line = next((line for line in listed.sums.lines if line.file_name.endswith("SHA256SUMS.sig")), None)
     if signature_line is not None:
@@ -106,16 +112,19 @@ def _bad(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told
             ProblemCode.SIGNATURE_BAD,
             weight,
             (
-                f"the signature of {name} by {judgement.key_id} is bad; line {signature_line.number} lists the signature itself, "
-                "so the list was changed after it was signed"
+                f"bad signature on {name} from key {judgement.key_id}. Line {signature_line.number} lists the signature "
+                "file itself, so the checksums were changed after signing"
             ),
-            "some release tools are known to add that line; ask the author to sign the list again",
+            "ask the publisher to sign the checksums again. Some release tools append this line by mistake",
         )
     return (
         ProblemCode.SIGNATURE_BAD,
         weight,
-        f"the signature of {name} by {judgement.key_id} is bad: it was made over another document",
-        "the list was changed after it was signed, or is of another version; do not use it before that is explained",
+        f"bad signature on {name} from key {judgement.key_id}: the signature does not match the file",
+        (
+            "do not use this release until you know the cause. The file was changed after signing or belongs to "
+            "another version"
+        ),
     )
 
 
@@ -124,20 +133,20 @@ def _revoked(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _
     return (
         ProblemCode.SIGNING_KEY_REVOKED,
         weight,
-        f"{listed.document.name} is signed with {judgement.key_id}, a key that its holder revoked{detail}",
-        "ask the author for a release that is signed with their current key",
+        f"{listed.document.name} is signed with revoked key {judgement.key_id}{detail}",
+        "ask the publisher for a release signed with their current key",
     )
 
 
 def _report_expiry(listed: SignedSums, judgement: KeyJudgement, source: str) -> Problem:
     if not judgement.vouches:
         code = ProblemCode.SIGNED_OUTSIDE_VALIDITY
-        consequence = f"The signature of {listed.document.name} is not accepted."
-        hint = "Check this machine's clock. If it is correct, ask the publisher to sign the release again."
+        consequence = f"The signature of {listed.document.name} is not accepted"
+        hint = "check the system clock. If it is correct, ask the publisher to sign the release again"
     elif listed.enforced_against(judgement):
         code = ProblemCode.SIGNING_KEY_EXPIRED
-        consequence = "OPENTOFU_ENFORCE_GPG_EXPIRATION rejects the signature."
-        hint = "Ask the publisher to upload the renewed key to the registry, or unset the variable."
+        consequence = "`OPENTOFU_ENFORCE_GPG_EXPIRATION` rejects the signature"
+        hint = "ask the publisher to upload the renewed key to the registry, or unset the variable"
     else:
         return build_expiry_warning(judgement, source=source)
     severity = Severity.WARNING if listed.signers else Severity.ERROR
@@ -151,7 +160,7 @@ def _undecodable_signature(listed: SignedSums, judgement: KeyJudgement, weight: 
         ProblemCode.SIGNATURE_UNDECODABLE,
         weight,
         f"the signature of {listed.document.name} cannot be decoded{detail}",
-        "it has to be a binary OpenPGP signature, detached from the document",
+        "ask the publisher for a detached binary OpenPGP signature",
     )
 
 
@@ -163,20 +172,23 @@ def _undecodable_keys(listed: SignedSums, judgements: list[KeyJudgement]) -> _To
     return (
         ProblemCode.SIGNING_KEY_UNDECODABLE,
         Severity.ERROR if is_rejected else Severity.WARNING,
-        f"of the {len(listed.report.judgements)} signing keys offered, number {positions}{more} cannot be decoded{detail}",
-        "the clients give up at such a key when no earlier one fits; ask who runs the registry to replace it",
+        f"cannot decode the registry's signing key {positions}{more} (of {len(listed.report.judgements)}){detail}",
+        "ask the registry's administrator to replace the key. `init` fails on it unless an earlier key matches",
     )
 
 
 def _unknown_issuer(listed: SignedSums) -> _Told:
-    issuers = " and ".join(listed.report.issuers[:_SHOWN]) or "a key that it does not name"
+    issuers = " and ".join(listed.report.issuers[:_SHOWN]) or "an unidentified key"
     offered = [key.fingerprint for evaluation in listed.report.judgements for key in evaluation.keys]
     unique = list(dict.fromkeys(offered))
     more = ", …" if len(unique) > _SHOWN else ""
-    offered_keys = f"offers {', '.join(unique[:_SHOWN])}{more}" if unique else "offers no key that can be read"
+    offered_keys = f"offers {', '.join(unique[:_SHOWN])}{more}" if unique else "offers no readable key"
     return (
         ProblemCode.SIGNATURE_UNKNOWN_ISSUER,
         Severity.ERROR,
-        f"{listed.document.name} is signed by {issuers}, while {listed.address.hostname.display} {offered_keys}",
-        "the author may have changed keys, or somebody else made the release; ask the author for the fingerprint",
+        f"{listed.document.name} is signed by {issuers}, but {listed.address.hostname.display} {offered_keys}",
+        (
+            "confirm the fingerprint with the publisher. They may have rotated their key, or someone else may "
+            "have signed this release"
+        ),
     )

@@ -38,10 +38,10 @@ _EXPIRED = frozenset({SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATU
 _FAILURES = (
     (SignatureState.BAD, "its signature is bad"),
     (SignatureState.REVOKED, "it is signed with a key that was revoked"),
-    (SignatureState.EXPIRED_KEY, "its key was not valid when it signed"),
+    (SignatureState.EXPIRED_KEY, "its signing key was not valid at the time of signing"),
     (SignatureState.EXPIRED_SIGNATURE, "its signature was not valid when it was made"),
     (SignatureState.UNDECODABLE_SIGNATURE, "its signature cannot be decoded"),
-    (SignatureState.UNKNOWN_ISSUER, "none of the offered keys made its signature"),
+    (SignatureState.UNKNOWN_ISSUER, "it is not signed by any of the registry's keys"),
     (SignatureState.UNDECODABLE_KEY, "the offered signing key cannot be decoded"),
 )
 """Reasons for signature failures, most informative first."""
@@ -80,7 +80,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     def enforced_against(self, judgement: KeyJudgement) -> str:
         """Return why the settings reject an otherwise valid signature, or an empty string."""
         if self.settings.enforce_expiration and judgement.state in _EXPIRED:
-            return "the settings refuse what has expired since it was signed"
+            return "the key or signature has expired, and expiration is enforced"
         return ""
 
     @cached_property
@@ -89,10 +89,10 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
         if self.signers or self.conclusion.kind is ConclusionKind.SKIPPED:
             return ""
         if not self.report.judgements:
-            return "the registry offers no signing key, and the client demands one"
+            return "the registry has no signing key, but `init` requires one"
         states = {evaluation.state for evaluation in self.report.judgements}
         if self.report.vouching:
-            return "every key that stands behind it has expired, which the settings refuse"
+            return "every key that signed it has expired, and expiration is enforced"
         return next(text for state, text in _FAILURES if state in states)
 
     @cached_property
@@ -105,7 +105,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
         if FileKind.PACKAGE in kinds:
             return ""
         if FileKind.FOREIGN_PACKAGE in kinds or kinds == {FileKind.FOREIGN}:
-            return f"it seems to be the list of {self.other_releases}, and names no package of {self.release}"
+            return f"it lists no packages for {self.release} and appears to belong to {self.other_releases}"
         return ""
 
     @property

@@ -130,7 +130,7 @@ class RegistryRelease:
 
 
 _SHOWN: Final = 5
-_CORRECT_LIST: Final = "ask who runs the registry to correct its list of versions"
+_CORRECT_LIST: Final = "ask the registry's administrator to fix the provider's version list"
 _NO_SERVICES: Final[Mapping[str, Mapping[str, str | None]]] = MappingProxyType({})
 
 
@@ -148,7 +148,7 @@ class RegistrySource:
         verifier: SignatureVerifierPort,
         settings: ClientSettings,
         *,
-        id: str = DIRECT,  # noqa: A002 - the port's word
+        id: str = DIRECT,  # noqa: A002 - matches SourceRef.id
         services: Mapping[str, Mapping[str, str | None]] = _NO_SERVICES,
         probes: Probes | None = None,
     ) -> None:
@@ -210,7 +210,7 @@ class RegistrySource:
                 code=ProblemCode.VERSIONS_INVALID,
                 cause=self._identify_invalid_list(address),
                 severity=Severity.WARNING,
-                message=f"the clients refuse {address}: {rejection}",
+                message=f"`init` will reject {address}: {rejection}",
                 hint=_CORRECT_LIST,
                 source=self.ref.id,
             )
@@ -218,7 +218,7 @@ class RegistrySource:
             yield Problem(
                 code=ProblemCode.REGISTRY_WARNING,
                 severity=Severity.NOTE,
-                message=f"{host} says: {warning[:500]}",
+                message=f"warning from {host}: {warning[:500]}",
                 source=self.ref.id,
             )
 
@@ -227,17 +227,17 @@ def _invalid_versions(versions: VersionsAnswer) -> str:
     """Return why Terraform rejects the whole version list, or an empty string."""
     if not versions.invalid:
         return ""
-    return f"the registry's list of versions has an invalid version “{versions.invalid[0][:80]}”"
+    return f"the registry lists an invalid version “{versions.invalid[0][:80]}”"
 
 
 def _withdrawn(versions: VersionsAnswer, address: ProviderAddress, version: Version, *, source: str) -> Problem:
     newest = ", ".join(str(candidate) for candidate in sorted(set(versions.versions), reverse=True)[:_SHOWN])
-    available = f"the newest that it lists are {newest}" if newest else "it lists no version at all"
+    available = f"Latest versions: {newest}" if newest else "No versions are available"
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,
         severity=Severity.ERROR,
-        message=f"{address.hostname.display} does not list version {version} of {address}; {available}",
-        hint="the release was withdrawn, or the lock file names another registry's"
-        + ("; choose a listed version" if newest else ""),
+        message=f"{address.hostname.display} does not list version {version} of {address}. {available}",
+        hint="check whether the release was withdrawn or comes from another registry"
+        + (", or choose an available version" if newest else ""),
         source=source,
     )

@@ -153,9 +153,9 @@ def _flaw(words: list[bytes]) -> str:
     digest = words[0]
     if not _DIGEST.fullmatch(digest):
         if _HEXADECIMAL.fullmatch(digest) and len(words) > 1:
-            return f"has {len(digest)} hexadecimal digits where a SHA-256 digest has {_DIGITS}"
+            return f"has {len(digest)} hexadecimal digits instead of {_DIGITS}"
         return "does not start with a SHA-256 digest"
-    return "names no file" if len(words) == 1 else ""
+    return "has no file name" if len(words) == 1 else ""
 
 
 def _line(number: int, words: list[bytes]) -> SumsLine:
@@ -174,8 +174,8 @@ def _text(word: bytes) -> str:
 
 def _too_large(what: str) -> BadAnswerError:
     return BadAnswerError(
-        f"the document has {what}",
+        f"SHA256SUMS is too large: {what}",
         stage=Stage.SUMS,
         code=ProblemCode.SUMS_TOO_LARGE,
-        hint="a list of checksums has a line for each platform; ask who runs the registry what this is",
+        hint="contact the registry's administrator. This file normally has one line per platform",
     )

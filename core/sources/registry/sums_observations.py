@@ -20,7 +20,7 @@ from lockwarden.core.values.signing_keys import KeyJudgement, SignatureState
 
 MAX_SIGNED_LINES: Final = 50_000
 """Maximum signature observations per release (lines times signers)."""
-UNSIGNED_BESIDE_SIGNED: Final = "the list is not signed, and the signed one of the release does not have it"
+UNSIGNED_BESIDE_SIGNED: Final = "the hash is only in an unsigned SHA256SUMS file, not in the release's signed one"
 
 
 def decisive(lists: Sequence[SignedSums]) -> tuple[SignedSums, ...]:
@@ -111,9 +111,9 @@ def left_out_signers(lists: Sequence[SignedSums], *, source: str) -> Iterator[Pr
             yield Problem(
                 code=ProblemCode.TOO_MANY_SIGNERS,
                 severity=Severity.WARNING,
-                message=f"{omitted} keys that {checksums.document.name} was held against are not counted for its lines:"
-                f" lines times keys would be more than {MAX_SIGNED_LINES}, which is the limit",
-                hint="the document's signature is shown with every key; ask who runs the registry",
+                message=f"{checksums.document.name} has too many signing keys to record for every hash ({omitted} "
+                f"omitted). The limit is {MAX_SIGNED_LINES} combinations of line and key",
+                hint="contact the registry's administrator. The file's signature details still show every key",
                 source=source,
             )
 

@@ -31,9 +31,10 @@ def unsigned_problems(lists: Sequence[SignedSums], *, source: str) -> Iterator[P
             yield Problem(
                 code=ProblemCode.SUMS_UNSIGNED_BESIDE_SIGNED,
                 severity=Severity.ERROR,
-                message=f"the registry also gives out a {checksums.document.name} without a signature, with {extra_count} "
-                f"{'hash' if extra_count == 1 else 'hashes'} that the signed one of {checksums.release} does not have",
-                hint="they do not count here, and a client may take them; ask who runs the registry",
+                message=f"the registry also serves an unsigned {checksums.document.name} with {extra_count} "
+                f"{'hash' if extra_count == 1 else 'hashes'} missing from the signed one for {checksums.release}",
+                hint="contact the registry's administrator. Lockwarden ignores these hashes, but `init` may "
+                "accept them",
                 source=source,
             )
 
@@ -57,16 +58,16 @@ def _conflicts(listed: SignedSums, conflicts: frozenset[str]) -> Iterator[_Told]
             ProblemCode.SUMS_CONFLICT,
             Severity.ERROR,
             (
-                f"the registry gives {_short(name)} more than one hash ({listed.document.name}, {_lines(lines)}), "
-                "so none of them counts"
+                f"the registry lists conflicting checksums for {_short(name)} ({listed.document.name}, "
+                f"{_lines(lines)}), so none is accepted"
             ),
-            "the clients take the first; ask who runs the registry which is right",
+            "ask the registry's administrator which is correct. `init` uses the first",
         )
     if len(names) > _SHOWN:
         yield (
             ProblemCode.SUMS_CONFLICT,
             Severity.ERROR,
-            f"the registry gives {len(names) - _SHOWN} more files of {listed.document.name} several hashes",
+            f"{len(names) - _SHOWN} more files in {listed.document.name} have conflicting checksums",
             "",
         )
 
@@ -80,10 +81,10 @@ def _release(listed: SignedSums) -> Iterator[_Told]:
             ProblemCode.SUMS_OF_ANOTHER_RELEASE,
             Severity.ERROR,
             (
-                f"{name} names no package of {listed.release}; it seems to be the list of {listed.other_releases}: "
-                f"it names {_names(foreign)}"
+                f"{name} has no packages for {listed.release} and appears to belong to "
+                f"{listed.other_releases}. It lists {_names(foreign)}"
             ),
-            "the registry serves the list of another provider or version; do not use it",
+            "do not use this release. The registry is serving the checksums of another provider or version",
         )
         return
     if listed.says_nothing:
@@ -91,12 +92,12 @@ def _release(listed: SignedSums) -> Iterator[_Told]:
             ProblemCode.SUMS_OF_NO_RELEASE,
             Severity.WARNING,
             (
-                f"{name} does not say that it is of {listed.release}: "
-                f"it names {_names(line.file_name for line in listed.sums.lines)}"
+                f"the file names in {name} do not identify the release as {listed.release}: "
+                f"{_names(line.file_name for line in listed.sums.lines)}"
             ),
             (
-                "whoever made it may have meant another release; ask the author to name packages "
-                "terraform-provider-TYPE_VERSION_OS_ARCH.zip"
+                "ask the publisher to name packages `terraform-provider-TYPE_VERSION_OS_ARCH.zip`. These "
+                "checksums could belong to another release"
             ),
         )
     if packages := _of_kind(listed, FileKind.FOREIGN_PACKAGE):
@@ -104,14 +105,14 @@ def _release(listed: SignedSums) -> Iterator[_Told]:
             ProblemCode.SUMS_FOREIGN_FILES,
             Severity.WARNING,
             f"{name} for {listed.release} also lists packages of other providers or versions: {_names(packages)}",
-            "the clients record those hashes too, and here they do not count; ask the author why they stand there",
+            "ask the publisher why they are listed. `init` records these hashes, but Lockwarden does not accept them",
         )
     if others := _of_kind(listed, FileKind.FOREIGN):
         yield (
             ProblemCode.SUMS_FOREIGN_FILES,
             Severity.WARNING,
             f"{name} for {listed.release} also lists files of other providers or versions: {_names(others)}",
-            "the clients record those hashes too; ask the author why they stand there",
+            "ask the publisher why they are listed. `init` also records these hashes",
         )
 
 
@@ -129,27 +130,33 @@ def _spellings(listed: SignedSums) -> Iterator[_Told]:
         yield (
             ProblemCode.SUMS_RELEASE_SPELLED_OTHERWISE,
             Severity.NOTE,
-            f"{listed.document.name} writes {listed.release} in another way: {_names(names)}",
+            f"{listed.document.name} uses non-standard file names for {listed.release}: {_names(names)}",
             "",
         )
     if names := names_by_style[Spelling.AMBIGUOUS]:
         yield (
             ProblemCode.SUMS_RELEASE_AMBIGUOUS,
             Severity.WARNING,
-            f"{listed.document.name} for {listed.release} names files as another version would: {_names(names)}",
-            "forges write “.” for the “+” of a version; compare with the author's release",
+            (
+                f"{listed.document.name} for {listed.release} has file names that could belong to another "
+                f"version: {_names(names)}"
+            ),
+            "compare with the publisher's release. Some hosting sites replace “+” with “.” in file names",
         )
 
 
 def _unreadable(listed: SignedSums) -> Iterator[_Told]:
     sums, name = listed.sums, listed.document.name
-    format_hint = "both clients then drop the whole list; ask the author to release it with a digest and a name a line"
+    format_hint = (
+        "ask the publisher to list only a checksum and a file name on each line. Terraform and OpenTofu discard "
+        "the whole file otherwise"
+    )
     if sums.web_page:
         yield (
             ProblemCode.SUMS_BAD_LINE,
             Severity.WARNING,
-            f"{name} is a web page (HTML) and no list of checksums",
-            "a proxy or a log-in page may answer in its place; look at what is given out there",
+            f"{name} is a web page (HTML), not a checksums file",
+            "check whether a proxy or login page is intercepting the request",
         )
         return
     if sums.bad_lines:
@@ -158,7 +165,7 @@ def _unreadable(listed: SignedSums) -> Iterator[_Told]:
         yield (
             ProblemCode.SUMS_BAD_LINE,
             Severity.WARNING,
-            f"{name} has lines that list nothing: {details}{more}",
+            f"{name} has malformed lines: {details}{more}",
             format_hint,
         )
     if sums.byte_order_mark:
@@ -167,8 +174,8 @@ def _unreadable(listed: SignedSums) -> Iterator[_Told]:
         yield (
             ProblemCode.SUMS_EMPTY_LINE,
             Severity.WARNING,
-            f"line {sums.crash_line} of {name} is empty, and both clients crash on that",
-            "ask the author to release the list without empty lines",
+            f"line {sums.crash_line} of {name} is blank, which crashes Terraform and OpenTofu",
+            "ask the publisher to remove the blank lines",
         )
 
 
@@ -180,16 +187,16 @@ def _markers(listed: SignedSums) -> Iterator[_Told]:
             ProblemCode.SUMS_BINARY_MARKER,
             Severity.WARNING,
             (
-                f"{name} marks file names with an asterisk ({_names(line.file_name for line in starred)}); "
-                "the clients find no such files and refuse them"
+                f"{name} has an asterisk before some file names, so `init` cannot find their checksums and "
+                f"rejects them: {_names(line.file_name for line in starred)}"
             ),
-            "ask the author to make the list without binary markers (sha256sum without -b)",
+            "ask the publisher to run `sha256sum` without `-b`",
         )
     if sums.extra_words:
         yield (
             ProblemCode.SUMS_EXTRA_WORDS,
             Severity.NOTE,
-            f"{name} has more than a digest and a name on {_lines(sums.extra_words)}; the rest is ignored",
+            f"ignoring extra text after the file name on {_lines(sums.extra_words)} of {name}",
             "",
         )
 
