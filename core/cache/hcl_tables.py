@@ -29,6 +29,8 @@ _NOT_DATA: Final = ("postlex",)
 
 
 class Tables(Struct, frozen=True, kw_only=True):
+    """Loads and saves the parser tables."""
+
     folder: Path
     """The user's cache directory."""
     key_file: Path

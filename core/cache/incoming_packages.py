@@ -83,6 +83,7 @@ class Arrival(Generic[_T]):
         self.size += len(data)
 
     async def finish(self) -> _T:
+        """Store and inspect the complete package. Raises NoAnswerError if it cannot be stored."""
         file = self._file
         if file is None:
             raise RuntimeError("finish() was called before add()")

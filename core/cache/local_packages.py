@@ -95,6 +95,7 @@ class PackagesOnDisk(Struct, frozen=True, kw_only=True):
             return unpack_archive(copied.file, folder, kind, limits=self.limits.archive, stop=stop)
 
     def looked_at(self, zh: Hash, look: Callable[[int, Callable[[], bool]], _T], stop: Callable[[], bool]) -> _T | None:
+        """Apply `reader` to a verified copy of a stored package. Return None if it is unavailable."""
         try:
             with OpenFile(self._path(zh), follow=False) as file:
                 copied = file.copied(self.folder, self.limits.package, stop) if file.private else None

@@ -32,6 +32,7 @@ def kept_facts(folder: Path) -> Kept:
 
 
 def kept_releases(folder: Path) -> Kept:
+    """Measure the release records, of which there is one file per provider."""
     return _counted(release_files(folder / RELEASES))
 
 

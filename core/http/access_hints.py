@@ -35,5 +35,10 @@ def if_refused(document: HttpDocument, host: Hostname) -> str:
     return REFUSED_BY_A_PUBLIC_REGISTRY if host.ascii in DEFAULT_REGISTRIES else how_to_give_credentials(host)
 
 
-def how_to_give_credentials(host: Hostname) -> str:
-    return f"add a `credentials` block for {host.display} to the CLI configuration, or set its `TF_TOKEN_*` variable"
+def how_to_give_credentials(host: Hostname | str) -> str:
+    """Explain how to configure a token. A string `host` must be normalised."""
+    name = host if isinstance(host, str) else host.ascii
+    hint = f"add a `credentials` block for {name} to the CLI configuration"
+    if ":" in name:  # shells cannot export a variable whose name includes a port
+        return hint
+    return f"{hint}, or set `TF_TOKEN_{name.replace('-', '__').replace('.', '_')}`"

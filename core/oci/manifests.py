@@ -186,7 +186,7 @@ class Manifests:
         header_digest = document.headers.get(_DIGEST_HEADER, "")
         if header_digest and header_digest != str(digest):
             raise self._mismatch(
-                f"digest mismatch: requested manifest {digest}, but the registry reported {header_digest[:_LONGEST_TYPE]}",
+                f"digest mismatch: requested {digest}, but the registry reported {header_digest[:_LONGEST_TYPE]}",
                 stage,
             )
 

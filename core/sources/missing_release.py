@@ -18,6 +18,14 @@ from lockwarden.core.values.versions import Version
 _NOTHING: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 
 
+def describe_source_error(error: SourceError, source_name: str) -> str:
+    """Describe a failed request, naming the source unless the error already does."""
+    if error.stage is Stage.FOLDER:
+        return f"cannot search {source_name}: {error.message}"
+    target = "" if error.host == source_name else f" for {source_name}"
+    return f"{error.stage.label} request failed{target}: {error.message}"
+
+
 class AbsentRelease:
     """An OpenRelease with a fixed result and no packages to check."""
 
@@ -74,12 +82,10 @@ class AbsentRelease:
             )
         host = address.hostname.ascii if source.is_origin else ""
         cause = Cause.from_error(error, source=source.id, subject=f"{address} {version}", default_host=host)
-        # The error already names its host, so do not repeat a source with the same name.
-        name = "the source" if error.host == source.id else source.id
         problem = Problem(
             code=cause.code,
             severity=Severity.WARNING,
-            message=f"{name} could not be asked ({error.stage.label}): {error.message}",
+            message=describe_source_error(error, host or source.id),
             hint=error.hint,
             source=source.id,
             cause=cause,

@@ -7,6 +7,7 @@ from typing import Final
 import httpx
 from msgspec import Struct
 
+from lockwarden.core.http.access_hints import how_to_give_credentials
 from lockwarden.core.http.busy_servers import phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
@@ -166,9 +167,7 @@ class MirrorDocuments:
             f"{self.host} returned {document.status} and requires authentication credentials{quoted(document.said)}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
-            hint=(
-                f"add a `credentials` block for {self.host} to the CLI configuration, or set its `TF_TOKEN_*` variable"
-            )
+            hint=(how_to_give_credentials(self.host))
             + (". A storage bucket may also return 403 for a missing file" if document.status == _FORBIDDEN else ""),
         )
 

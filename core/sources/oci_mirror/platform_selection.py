@@ -90,7 +90,7 @@ def _refusal(image: ImageDocument, packages: tuple[Descriptor, ...], platform: P
     if image.media_type != OCI_MANIFEST:
         return f"unexpected manifest media type “{image.media_type[:_LONGEST]}” in the manifest"
     if image.artifact_type != PROVIDER_TARGET:
-        return f"unexpected manifest artifact type “{image.artifact_type[:_LONGEST]}”, expected “{PROVIDER_TARGET}”"
+        return f"unexpected artifact type “{image.artifact_type[:_LONGEST]}”, expected “{PROVIDER_TARGET}”"
     if not packages:
         return _no_package(image)
     if len(packages) > 1:
@@ -104,8 +104,8 @@ def _no_package(image: ImageDocument) -> str:
     kinds = dict.fromkeys(layer.media_type[:_LONGEST] or "none" for layer in image.layers)
     type_names = ", ".join(f"“{kind}”" for kind in list(kinds)[:_SHOWN])
     return (
-        f"image manifest contains no layers of type “{ZIP_LAYER}”, but has other unsupported formats ({type_names}); this"
-        " OCI artifact might be intended for a different version of OpenTofu"
+        f"image manifest contains no layers of type “{ZIP_LAYER}”, but has other unsupported formats ({type_names});"
+        " this OCI artifact might be intended for a different version of OpenTofu"
     )
 
 

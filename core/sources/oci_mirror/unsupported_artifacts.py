@@ -48,7 +48,7 @@ def wrong_index(artifact_type: str, *, entries_are_targets: bool) -> BadAnswerEr
         return wrong_kind(f"{_IS_MODULE}: the index has the artifact type “{display_type}”")
     if artifact_type == PROVIDER_TARGET:
         return wrong_kind(
-            f"unexpected artifact type “{display_type}”: this type is for index entries, and the index needs “{PROVIDER}”",
+            f"unexpected artifact type “{display_type}”: it is for index entries. The index needs “{PROVIDER}”",
             hint=_PUSH,
         )
     if artifact_type:

@@ -67,7 +67,7 @@ class ExtraHashes(Struct, frozen=True, kw_only=True):
     by_zh: tuple[tuple[Hash, tuple[Hash, ...]], ...] = ()
     flat: tuple[Hash, ...] = ()
     flaw: str = ""
-    """What could not be parsed, phrased to follow "the response"."""
+    """The parse error, phrased to follow "the response"."""
 
 
 class MetadataAnswer(Struct, frozen=True, kw_only=True):

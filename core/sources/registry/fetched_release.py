@@ -19,6 +19,7 @@ from lockwarden.core.evidence.source_answers import (
     SourceAnswer,
     SourceRef,
 )
+from lockwarden.core.sources.missing_release import describe_source_error
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.registry_documents import MAX_PLATFORMS
 from lockwarden.core.sources.registry.checks import answer_refusal
@@ -357,7 +358,7 @@ class FetchedRelease(Struct, kw_only=True):
         for results in (responses, self.lists, self.downloads):
             for platform in sorted(results, key=by_popularity):
                 if isinstance(result := results[platform], SourceError):
-                    yield problem_of(result, self._identify(result, platform))
+                    yield problem_of(result, self._identify(result, platform), self.address.hostname.ascii)
         for package in received:
             yield from package.problems()
 
@@ -390,12 +391,12 @@ def _in_order(known: Mapping[Platform, _T]) -> tuple[_T, ...]:
     return tuple(known[platform] for platform in sorted(known, key=by_popularity))
 
 
-def problem_of(error: SourceError, cause: Cause) -> Problem:
+def problem_of(error: SourceError, cause: Cause, host: str) -> Problem:
     """Report a failed request. It is only a warning, because it is no evidence against the lock file."""
     return Problem(
         code=error.code or ProblemCode.NO_ANSWER,
         severity=Severity.WARNING,
-        message=f"{cause.source} could not be asked ({error.stage.label}): {error.message}",
+        message=describe_source_error(error, host),
         hint=error.hint,
         source=cause.source,
         cause=cause,

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.archives.facts import ArchiveFacts
 from lockwarden.core.evidence.observations import Observation
@@ -127,9 +128,11 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
         for code, severity, message, hint in self._problems():
             yield Problem(code=code, severity=severity, message=message, hint=hint, source=self.source)
         if self.facts is not None:
-            yield from archive_problems(
-                self.facts, self.listed.address.type, platform=self.answer.platform, source=self.source
-            )
+            address = self.listed.address
+            host = address.hostname.display
+            # Messages name the host, while `Problem.source` remains the source's ID.
+            for problem in archive_problems(self.facts, address.type, platform=self.answer.platform, source=host):
+                yield replace(problem, source=self.source)
 
     def _problems(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         platform, name = self.answer.platform, self.listed.document.name
@@ -184,7 +187,8 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             )
         yield from self._size_problems()
         if self.facts is None:
-            message = f"the {platform} package from {self.source} is not a valid archive: {self.flaw}"
+            host = self.listed.address.hostname.display
+            message = f"the {platform} package from {host} is not a valid archive: {self.flaw}"
             yield (ProblemCode.PACKAGE_NOT_AN_ARCHIVE, Severity.ERROR, message, "check what the download URL serves")
 
     def _size_problems(self) -> Iterator[tuple[ProblemCode, Severity, str, str]]:

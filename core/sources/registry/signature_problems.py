@@ -92,7 +92,7 @@ def _no_key(listed: SignedSums) -> _Told:
     return (
         ProblemCode.SIGNING_KEY_MISSING,
         Severity.ERROR,
-        f"{host} has no signing key for this provider, so {CLIENT_NAMES[listed.settings.client]} will reject it",
+        f"{host} has no signing key for this provider, so {CLIENT_NAMES[listed.settings.client]} rejects it",
         "ask the registry's administrator to add the publisher's public key",
     )
 
@@ -112,8 +112,8 @@ def _bad(listed: SignedSums, judgement: KeyJudgement, weight: Severity) -> _Told
             ProblemCode.SIGNATURE_BAD,
             weight,
             (
-                f"bad signature on {name} from key {judgement.key_id}. Line {signature_line.number} lists the signature "
-                "file itself, so the checksums were changed after signing"
+                f"bad signature on {name} from key {judgement.key_id}. Line {signature_line.number} lists the "
+                "signature file itself, so the checksums were changed after signing"
             ),
             "ask the publisher to sign the checksums again. Some release tools append this line by mistake",
         )
