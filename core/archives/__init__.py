@@ -1,1 +1,1 @@
-"""Zip archives: read strictly through the central directory, hashed, never extracted."""
+"""Strict readers for zip and tar archives. Provider packages are hashed without being extracted."""

@@ -1,4 +1,4 @@
-"""Decompresses streams piece by piece, counted against a budget: gzip, bzip2 and xz, any number of them in a row."""
+"""Incremental decompression of concatenated gzip, bzip2 and xz streams, within a resource budget."""
 
 from __future__ import annotations
 
@@ -12,27 +12,25 @@ from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
 _MAX_STREAMS: Final = 200_000
-"""Streams in one file. Tools that compress in pieces make one for some ten thousand bytes."""
+"""Maximum streams per file. Block-based compressors write one stream every few tens of kilobytes."""
 _HINT: Final = "ask who made it"
 
 
 class Compression(StrEnum):
-    """How a stream is compressed."""
-
     GZIP = "gzip"
     BZIP2 = "bzip2"
     XZ = "xz"
 
 
 class PieceReader:
-    """Reads exactly as much as is asked for from pieces of any size."""
+    """A file-like reader over an iterator of chunks."""
 
     def __init__(self, pieces: Iterator[bytes]) -> None:
         self._pieces = pieces
         self._waiting = memoryview(b"")
 
     def read(self, size: int) -> bytes:
-        """Exactly `size` bytes, or fewer at the end."""
+        """Read exactly `size` bytes, or fewer at the end of the stream."""
         parts: list[memoryview] = []
         while size:
             if not self._waiting:
@@ -55,21 +53,21 @@ _STREAMS: Final[Mapping[Compression, Callable[[], CompressedStream]]] = {
 def decompressed(
     chunks: Iterable[bytes], compression: Compression, budget: UnpackBudget, *, what: str = "it"
 ) -> Iterator[bytes]:
-    """The content of streams in a row, in pieces, which are not yet counted against the budget.
+    """Yield the content of concatenated streams. The caller must charge the output to the budget.
 
-    Raises ArchiveError, of `what`, for what is damaged, cut off, in too many streams, or wants more memory than real
-    ones do.
+    Raises ArchiveError, naming `what`, if the data is corrupt or truncated, has too many streams, or needs too much
+    memory.
     """
-    begin = _STREAMS[compression]
-    stream = begin()
-    streams = 0
+    open_stream = _STREAMS[compression]
+    stream = open_stream()
+    stream_count = 0
     for chunk in chunks:
         data = chunk
         while data:
-            if stream.ended or not streams:
-                stream = begin()
-                streams += 1
-            if streams > _MAX_STREAMS:
+            if stream.ended or not stream_count:
+                stream = open_stream()
+                stream_count += 1
+            if stream_count > _MAX_STREAMS:
                 raise ArchiveError(
                     f"{what} has too many {compression} members", code=ArchiveFault.TOO_MANY_MEMBERS, hint=_HINT
                 )

@@ -1,6 +1,6 @@
-"""The content of one zip member as a SHA-256 digest: inflated in pieces, never kept and never written anywhere.
+"""Streaming decompression and hashing of zip members, without writing to disk.
 
-What makes Go's archive/zip fail on a member makes this fail, since then the clients have no `h1` either.
+A member that Go's archive/zip rejects is rejected here too, because Terraform cannot compute an `h1` for it either.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _MIB: Final = 1024 * 1024
 
 
 class MemberError(Exception):
-    """The content of a member cannot be had; says why and of which kind that is."""
+    """A member's content cannot be read."""
 
     def __init__(self, code: OddityCode, message: str) -> None:
         super().__init__(message)
@@ -32,24 +32,24 @@ class MemberError(Exception):
 
 
 class ReadingStoppedError(Exception):
-    """The caller asked to stop in the middle."""
+    """The caller cancelled the read."""
 
 
 @dataclass(slots=True, kw_only=True)
 class UnpackBudget:
-    """What may still be inflated of one archive. Counts what really comes out, whatever the headers promise."""
+    """Decompression limits for one archive, applied to the actual output rather than the declared sizes."""
 
     max_size: int
-    """Bytes of all members together."""
+    """Maximum total size of all members, in bytes."""
     max_ratio: int
-    """How many bytes may come out for each byte that goes in, once `ratio_floor` bytes have come out."""
+    """Maximum compression ratio, enforced once the output exceeds `ratio_floor` bytes."""
     ratio_floor: int
     stop: Callable[[], bool]
     consumed: int = 0
     produced: int = 0
 
     def spend(self, produced: int) -> None:
-        """Count inflated bytes. Raises MemberError past a limit, ReadingStoppedError when told to stop."""
+        """Count decompressed bytes. Raises MemberError over a limit and ReadingStoppedError if cancelled."""
         self.produced += produced
         if self.produced > self.max_size:
             raise MemberError(OddityCode.TOO_LARGE, f"it unpacks to more than the limit of {self.max_size // _MIB} MiB")
@@ -62,17 +62,17 @@ class UnpackBudget:
 
 
 def digest_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -> bytes:
-    """The SHA-256 digest (32 bytes) of the content of a member that is stored or deflated. Raises as `content_of`."""
+    """Return the SHA-256 digest of a member's content. Raises the same errors as `read_member`."""
     digest = hashlib.sha256()
-    for piece in content_of(file, placed, budget, log):
-        digest.update(piece)
+    for chunk in content_of(file, placed, budget, log):
+        digest.update(chunk)
     return digest.digest()
 
 
 def content_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -> Iterator[bytes]:
-    """The content of a member that is stored or deflated, in pieces. Only behind the last one is it known to be right.
+    """Yield the content of a stored or deflated member. Its size and CRC are verified after the last chunk.
 
-    Raises MemberError when the content is not as promised, ReadingStoppedError when the budget says to stop.
+    Raises MemberError if the content does not match the headers, and ReadingStoppedError if cancelled.
     """
     member = placed.member
     if member.names_a_folder:
@@ -81,49 +81,49 @@ def content_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) 
         return
     crc = 0
     size = 0
-    pieces = _inflated(file, placed, budget, log) if member.method == DEFLATED else _raw(file, placed, budget)
-    for piece in pieces:
-        size += len(piece)
-        budget.spend(len(piece))
+    chunks = _inflated(file, placed, budget, log) if member.method == DEFLATED else _raw(file, placed, budget)
+    for chunk in chunks:
+        size += len(chunk)
+        budget.spend(len(chunk))
         if size > member.size:
             break
-        crc = isal_zlib.crc32(piece, crc)
-        yield piece
+        crc = isal_zlib.crc32(chunk, crc)
+        yield chunk
     if size != member.size:
         raise MemberError(OddityCode.WRONG_SIZE, f"“{shown(member.name)}” does not have the size that is listed")
     _check_crc(file, placed, crc, log)
 
 
 def _raw(file: int, placed: Placed, budget: UnpackBudget) -> Iterator[bytes]:
-    at = placed.data_start
-    while at < placed.data_end:
-        piece = os.pread(file, min(_READ, placed.data_end - at), at)
-        if not piece:
+    offset = placed.data_start
+    while offset < placed.data_end:
+        chunk = os.pread(file, min(_READ, placed.data_end - offset), offset)
+        if not chunk:
             return
-        at += len(piece)
-        budget.consumed += len(piece)
-        yield piece
+        offset += len(chunk)
+        budget.consumed += len(chunk)
+        yield chunk
 
 
 def _inflated(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -> Iterator[bytes]:
-    inflate = isal_zlib.decompressobj(wbits=-15)
+    decompressor = isal_zlib.decompressobj(wbits=-15)
     source = _raw(file, placed, budget)
-    waiting = b""
+    pending = b""
     ended = False
-    while not inflate.eof:
-        if not waiting and not ended:
-            waiting = next(source, b"")
-            ended = not waiting
+    while not decompressor.eof:
+        if not pending and not ended:
+            pending = next(source, b"")
+            ended = not pending
         try:
-            piece = inflate.decompress(waiting, _WRITE)
+            chunk = decompressor.decompress(pending, _WRITE)
         except igzip_lib.IsalError as error:  # type: ignore[misc]  # its stub declares an instance
             raise _wrong_data(placed.member) from error
-        waiting = inflate.unconsumed_tail
-        if piece:
-            yield piece
+        pending = decompressor.unconsumed_tail
+        if chunk:
+            yield chunk
         elif ended:
             raise _wrong_data(placed.member)
-    if inflate.unused_data or next(source, b""):
+    if decompressor.unused_data or next(source, b""):
         log.note(OddityCode.UNUSED_DATA, f"bytes follow the compressed data of “{shown(placed.member.name)}”")
 
 
@@ -132,7 +132,7 @@ def _wrong_data(member: ArchiveMember) -> MemberError:
 
 
 def _check_crc(file: int, placed: Placed, crc: int, log: OddityLog) -> None:
-    """Compare checksums as Go does: one of zero is not compared unless a data descriptor follows."""
+    """Verify the CRC as Go does: a zero CRC is ignored unless the member has a data descriptor."""
     member = placed.member
     if member.has_descriptor:
         if descriptor_crc(file, placed.data_end) != member.crc or crc != member.crc:

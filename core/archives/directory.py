@@ -1,4 +1,4 @@
-"""The central directory of a zip archive, member by member, with names as the raw bytes they are stored as."""
+"""Parser for the central directory of a zip archive. Member names remain raw bytes."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ _DOS_READ_ONLY: Final = 0x01
 
 
 class ArchiveMember(Struct, frozen=True, kw_only=True):
-    """One entry of the central directory. Sizes and offsets are in bytes and unchecked."""
+    """A central directory entry. Sizes and offsets are in bytes and have not been validated."""
 
     name: bytes
     creator: int
-    """The number of the system that made it; it tells how to read `attributes`."""
+    """The ID of the creating operating system, which determines the format of `attributes`."""
     flags: int
     method: int
     crc: int
@@ -45,27 +45,26 @@ class ArchiveMember(Struct, frozen=True, kw_only=True):
 
     @property
     def encrypted(self) -> bool:
-        """Whether its content is said to be encrypted."""
         return bool(self.flags & _ENCRYPTED)
 
     @property
     def has_descriptor(self) -> bool:
-        """Whether sizes and checksum follow the data, so that the local header may lack them."""
+        """Whether the sizes and CRC follow the data, in which case the local header may omit them."""
         return bool(self.flags & _DESCRIPTOR)
 
     @property
     def names_a_folder(self) -> bool:
-        """Whether the name alone makes it a folder, for every reader."""
+        """Whether the name marks the member as a directory for every zip reader."""
         return self.name.endswith(b"/")
 
     @property
     def unix_mode(self) -> int | None:
-        """Type and permissions, where the system that made it has such."""
+        """The file type and permissions, if the member was created on a Unix system."""
         return self.attributes >> 16 if self.creator in _UNIX_CREATORS else None
 
     @property
     def permissions(self) -> int:
-        """What extraction lets be done with a file of it, as in Go; special bits are left out."""
+        """The permissions that Go gives the extracted file, without special bits."""
         if self.unix_mode is not None:
             return self.unix_mode & 0o777
         if self.creator in _DOS_CREATORS:
@@ -74,7 +73,7 @@ class ArchiveMember(Struct, frozen=True, kw_only=True):
 
     @property
     def is_folder(self) -> bool:
-        """Whether extraction makes a folder of it: by its name or by its mode, as in Go."""
+        """Whether Go extracts the member as a directory, based on its name or mode."""
         if self.names_a_folder:
             return True
         if self.unix_mode is not None:
@@ -83,10 +82,9 @@ class ArchiveMember(Struct, frozen=True, kw_only=True):
 
 
 def read_directory(file: int, end: EndRecord) -> tuple[ArchiveMember, ...]:
-    """Read the members that the central directory lists, in its order.
+    """Read the central directory entries in order.
 
-    The directory must hold exactly as many entries as the end record says, in exactly as many bytes. Raises
-    ArchiveError otherwise.
+    Raises ArchiveError unless the entry count and directory size match the end record exactly.
     """
     data = os.pread(file, end.directory_size, end.directory_start)
     members = tuple(_entries(data, end.members))
@@ -99,15 +97,15 @@ def read_directory(file: int, end: EndRecord) -> tuple[ArchiveMember, ...]:
 
 
 def _entries(data: bytes, announced: int) -> Iterator[ArchiveMember]:
-    at = 0
+    offset = 0
     for _ in range(announced):
-        if at == len(data):
+        if offset == len(data):
             return
-        if len(data) - at < _CENTRAL_FORM.size or data[at : at + 4] != _CENTRAL:
+        if len(data) - offset < _CENTRAL_FORM.size or data[offset : offset + 4] != _CENTRAL:
             raise ArchiveError("its central directory is damaged", code=ArchiveFault.DIRECTORY_DAMAGED)
-        member, at = _entry(data, at)
+        member, offset = _entry(data, offset)
         yield member
-    if at != len(data):
+    if offset != len(data):
         raise ArchiveError("its central directory holds more than its members", code=ArchiveFault.DIRECTORY_COUNT)
 
 
@@ -115,13 +113,15 @@ def _entry(data: bytes, at: int) -> tuple[ArchiveMember, int]:
     fields = _CENTRAL_FORM.unpack_from(data, at)
     _, made_by, _, flags, method, _, _, crc, compressed, size, name_length, extra_length, comment_length, *rest = fields
     _, _, attributes, offset = rest
-    name_at = at + _CENTRAL_FORM.size
-    extra_at = name_at + name_length
-    after = extra_at + extra_length + comment_length
-    if after > len(data):
+    name_start = at + _CENTRAL_FORM.size
+    extra_start = name_start + name_length
+    end = extra_start + extra_length + comment_length
+    if end > len(data):
         raise ArchiveError("its central directory is cut off", code=ArchiveFault.DIRECTORY_DAMAGED)
-    name = data[name_at:extra_at]
-    size, compressed, offset = zip64_values(data[extra_at : extra_at + extra_length], (size, compressed, offset), name)
+    name = data[name_start:extra_start]
+    size, compressed, offset = zip64_values(
+        data[extra_start : extra_start + extra_length], (size, compressed, offset), name
+    )
     return ArchiveMember(
         name=name,
         creator=made_by >> 8,
@@ -132,31 +132,32 @@ def _entry(data: bytes, at: int) -> tuple[ArchiveMember, int]:
         size=size,
         attributes=attributes,
         header_offset=offset,
-    ), after
+    ), end
 
 
 def zip64_values(extra: bytes, values: tuple[int, int, int], name: bytes) -> tuple[int, int, int]:
-    """Size, compressed size and offset, each taken from the Zip64 extra field where its 32 bits are all ones.
+    """Return the size, compressed size and offset, replacing each 0xFFFFFFFF with its Zip64 value.
 
-    As in Go, a size of all ones without such a field is taken at its word. Raises ArchiveError when another one lacks.
+    As in Go, an uncompressed size without a Zip64 value is taken literally. Raises ArchiveError if either of the other
+    values is missing.
     """
-    found = list(values)
+    resolved = list(values)
     missing = [index for index, value in enumerate(values) if value == _UNKNOWN32]
-    at = 0
-    while missing and len(extra) - at >= 4:
-        tag, length = struct.unpack_from("<2H", extra, at)
-        field = extra[at + 4 : at + 4 + length]
+    position = 0
+    while missing and len(extra) - position >= 4:
+        tag, length = struct.unpack_from("<2H", extra, position)
+        field = extra[position + 4 : position + 4 + length]
         if len(field) < length:
             break
-        at += 4 + length
+        position += 4 + length
         if tag != _ZIP64_EXTRA:
             continue
         if len(field) < 8 * len(missing):
             raise ArchiveError(f"the Zip64 field of “{shown(name)}” is too short", code=ArchiveFault.DIRECTORY_DAMAGED)
-        for place, index in enumerate(missing):
-            found[index] = struct.unpack_from("<Q", field, 8 * place)[0]
+        for slot, index in enumerate(missing):
+            resolved[index] = struct.unpack_from("<Q", field, 8 * slot)[0]
         missing = []
     if missing and missing != [0]:
         raise ArchiveError(f"the Zip64 field of “{shown(name)}” is missing", code=ArchiveFault.DIRECTORY_DAMAGED)
-    size, compressed, offset = found
+    size, compressed, offset = resolved
     return size, compressed, offset

@@ -1,7 +1,7 @@
-"""What a zip archive would be as a folder, without unpacking it: the clients' extraction (go-getter 1.8.6) on Linux.
+"""Simulates zip extraction by Terraform and OpenTofu (go-getter 1.8.6 on Linux) without writing files.
 
-Folders leave no trace, names are cleaned, a link becomes a file with the link's text, and of duplicates the last one
-stays. Permissions are taken for sufficient.
+Directory entries do not affect the hash, names are normalised, a symlink becomes a file containing its target, and the
+last duplicate wins. Permissions are assumed to be sufficient.
 """
 
 from __future__ import annotations
@@ -17,35 +17,35 @@ from lockwarden.core.values.hashes import Hash, h1_of_members
 
 _LONGEST_PART: Final = 255
 _LONGEST_PATH: Final = 4095
-"""Bytes, as on Linux. A longer name would fail halfway."""
+"""The Linux limit, in bytes. Extraction of a longer path fails."""
 
 
 def h1_after_extraction(members: Iterable[tuple[ArchiveMember, bytes]], log: OddityLog) -> Hash | None:
-    """The `h1` of the folder that (member, SHA-256 digest of its content) pairs unpack to.
+    """Compute the `h1` of the extracted directory from (member, SHA-256 digest) pairs.
 
-    None when unpacking fails; the reason is noted. An archive without members is one that the clients refuse to unpack.
+    Returns None and logs the reason if extraction would fail, as it does for an empty archive.
     """
     files: dict[bytes, bytes] = {}
-    folders: set[bytes] = set()
+    directories: set[bytes] = set()
     for member, digest in members:
         path = clean_name(member.name)
         if not _can_be_made(member, path, log):
             return None
         if member.is_folder:
-            folders.add(path)
+            directories.add(path)
         else:
             files[path] = digest
-    if not files and not folders:
+    if not files and not directories:
         log.note(OddityCode.EMPTY_ARCHIVE, "it is empty, and the clients refuse to unpack an empty archive")
         return None
-    if _conflict(files, folders, log):
+    if _conflict(files, directories, log):
         return None
     return h1_of_members(files.items())
 
 
 def _can_be_made(member: ArchiveMember, path: bytes, log: OddityLog) -> bool:
     if climbs(member.name) or b"\0" in path:
-        return False  # noted with the names
+        return False  # already logged by check_members
     if len(path) > _LONGEST_PATH or any(len(part) > _LONGEST_PART for part in path.split(b"/")):
         log.note(OddityCode.TOO_LONG_NAME, f"“{shown(member.name)}” is too long for a file name")
         return False
@@ -56,12 +56,12 @@ def _can_be_made(member: ArchiveMember, path: bytes, log: OddityLog) -> bool:
 
 
 def _conflict(files: dict[bytes, bytes], folders: set[bytes], log: OddityLog) -> bool:
-    """Whether a path would have to be a file and a folder at once; then unpacking fails in every order."""
+    """Check for a path that is both a file and a directory, which fails extraction in any order."""
     paths = sorted(folders.union(files))
     for path in files:
-        below = path + b"/"
-        at = bisect_left(paths, below)
-        if path in folders or (at < len(paths) and paths[at].startswith(below)):
+        prefix = path + b"/"
+        index = bisect_left(paths, prefix)
+        if path in folders or (index < len(paths) and paths[index].startswith(prefix)):
             log.note(OddityCode.CONFLICTING_NAMES, f"“{shown(path)}” is a file and a folder")
             return True
     return False

@@ -1,4 +1,4 @@
-"""What is known of an archive once `inspection` has looked into it, and how much one may ask for."""
+"""Results and resource limits of archive inspection."""
 
 from __future__ import annotations
 
@@ -9,32 +9,32 @@ from lockwarden.core.values.hashes import Hash
 
 
 class ArchiveFacts(Struct, frozen=True, kw_only=True):
-    """What the bytes of one archive are. True for ever for these bytes; says nothing about who made them."""
+    """Hashes and metadata that depend only on an archive's bytes. They do not prove who published it."""
 
     h1_archive: Hash | None
-    """Over the names and contents as stored. None when a fatal oddity forbids to claim one."""
+    """The `h1` of the names and contents as stored, or None after a fatal anomaly."""
     h1_directory: Hash | None
-    """Of the folder that the clients would unpack it to, which they record. None also when unpacking would fail."""
+    """The `h1` of the extracted directory, which `init` records. Also None if extraction would fail."""
     members: int
     unpacked_size: int
-    """Bytes that really came out; zero when nothing was inflated."""
+    """The number of bytes actually decompressed."""
     oddities: tuple[Oddity, ...]
     executables: tuple[str, ...]
     """The files at the root whose names start with `terraform-provider-`, sorted."""
     folders: int = 0
-    """Members that stand for a folder of their own: such a package has another `h1` once it is unpacked."""
+    """The number of directory entries. If there are any, `h1_directory` differs from `h1_archive`."""
     repeated: int = 0
-    """Members whose name came before."""
+    """The number of members that repeat an earlier name."""
 
 
 class ArchiveLimits(Struct, frozen=True, kw_only=True):
-    """How much one archive may ask for. The largest real provider packages stay below a tenth of each."""
+    """Resource limits for one archive. The largest real providers use less than a tenth of each."""
 
     members: int = 50_000
     directory_size: int = 16 * 1024 * 1024
-    """Bytes of the central directory, which is read at once."""
+    """Maximum size in bytes of the central directory, which is read into memory."""
     unpacked_size: int = 8 * 1024 * 1024 * 1024
     ratio: int = 200
-    """Bytes out for each byte in. Deflate reaches 1032; executables reach 10."""
+    """Maximum compression ratio. Deflate can reach 1032; real executables reach about 10."""
     ratio_floor: int = 64 * 1024 * 1024
-    """Bytes below which the ratio does not matter."""
+    """The output size in bytes below which the ratio is not enforced."""

@@ -1,8 +1,7 @@
-"""Hashes the content of a package that is a zip archive, and says what is odd about it. Nothing is ever extracted.
+"""Hashes a zip package and reports anomalies without extracting it.
 
-Reads through the central directory, as the clients do, with names as raw bytes. A package has one `h1` as an archive
-and, where the archive holds entries for folders, `./` names or duplicates, another one as the folder it unpacks to; the
-clients record the folder's.
+Like Terraform and OpenTofu, it reads the central directory and treats names as raw bytes. If an archive has directory
+entries, `./` names or duplicates, its `h1` differs from that of the extracted directory, which `init` records.
 """
 
 from __future__ import annotations
@@ -30,9 +29,9 @@ __all__ = ["ArchiveFacts", "ArchiveLimits", "Oddity", "OddityCode", "inspect_arc
 def inspect_archive(
     path: Path, *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
 ) -> ArchiveFacts:
-    """Hash the archive at `path`; a link to it is followed. Blocks: call it in a thread.
+    """Hash the archive at `path`, following symlinks. This blocks, so call it in a thread.
 
-    Raises ArchiveError when it is no zip archive or cannot be read, or when `stop` said so in the middle.
+    Raises ArchiveError if the file is unreadable or not a zip archive, or if `stop` returns true.
     """
     try:
         file = open_to_read(path, follow=True)
@@ -48,12 +47,12 @@ def inspect_open_archive(
     file: int, *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
 ) -> ArchiveFacts:
     """Like `inspect_archive`, for an open file descriptor, whose position is neither used nor moved."""
-    bounds = limits or ArchiveLimits()
+    effective_limits = limits or ArchiveLimits()
     status = os.fstat(file)
     if not stat.S_ISREG(status.st_mode):
         raise ArchiveError("it is not a regular file", code=ArchiveFault.NOT_A_FILE)
     try:
-        return _inspect(file, status.st_size, bounds, stop)
+        return _inspect(file, status.st_size, effective_limits, stop)
     except OSError as error:
         raise ArchiveError(f"the file cannot be read: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
     except ReadingStoppedError as error:
@@ -64,10 +63,10 @@ def inspect_open_archive(
 
 def _inspect(file: int, size: int, bounds: ArchiveLimits, stop: Callable[[], bool]) -> ArchiveFacts:
     log = OddityLog()
-    opened = open_archive(file, size, bounds, log)
-    members = opened.members
-    if len(members) != opened.announced:
-        return _facts(log, members=opened.announced)
+    archive = open_archive(file, size, bounds, log)
+    members = archive.members
+    if len(members) != archive.announced:
+        return _facts(log, members=archive.announced)
     executables = root_executables(members)
     note_executables(executables, log)
     if log.fatal:
@@ -76,7 +75,7 @@ def _inspect(file: int, size: int, bounds: ArchiveLimits, stop: Callable[[], boo
         max_size=bounds.unpacked_size, max_ratio=bounds.ratio, ratio_floor=bounds.ratio_floor, stop=stop
     )
     try:
-        digests = [digest_of(file, one, budget, log) for one in opened.placed]
+        digests = [digest_of(file, located, budget, log) for located in archive.placed]
     except MemberError as error:
         log.note(error.code, error.message, fatal=True)
         return _facts(log, members=len(members), executables=executables, unpacked_size=budget.produced)
@@ -93,7 +92,7 @@ def _inspect(file: int, size: int, bounds: ArchiveLimits, stop: Callable[[], boo
 
 
 def _h1_as_stored(members: tuple[ArchiveMember, ...], digests: list[bytes]) -> Hash:
-    """Each entry under its raw name; a name that comes twice is listed twice, with the last one's content."""
+    """Hash the entries under their raw names. Every duplicate is listed with the content of the last one."""
     content = {member.name: digest for member, digest in zip(members, digests, strict=True)}
     return h1_of_members((member.name, content[member.name]) for member in members)
 

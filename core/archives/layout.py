@@ -1,7 +1,7 @@
-"""Where each member's data lies in a zip archive, and whether local headers and directory tell the same story.
+"""Locates the data of zip members and checks their local headers against the central directory.
 
-The clients read the central directory and hardly look at the local headers; other programs do the opposite. Where the
-two differ, one archive has two contents, so nothing is claimed about it.
+Terraform and OpenTofu rely on the central directory, while some tools rely on local headers. If the two disagree, the
+content is ambiguous and no `h1` is computed.
 """
 
 from __future__ import annotations
@@ -22,41 +22,41 @@ _LOCAL: Final = b"PK\x03\x04"
 _LOCAL_FORM: Final = struct.Struct("<4s5H3I2H")
 _DESCRIPTOR_SIGNATURE: Final = b"PK\x07\x08"
 _LONGEST_DESCRIPTOR: Final = 24
-"""Bytes of a data descriptor with its signature and sizes in ZIP64 form."""
+"""The size of a data descriptor with a signature and Zip64 sizes."""
 
 
 class Placed(Struct, frozen=True, kw_only=True):
-    """A member with the range of its data in the file, in bytes."""
+    """A member and the byte range of its data."""
 
     member: ArchiveMember
     start: int
-    """Where its local header starts."""
+    """The offset of the local header."""
     data_start: int
     data_end: int
 
 
 def place(file: int, members: Iterable[ArchiveMember], end: EndRecord, log: OddityLog) -> tuple[Placed, ...]:
-    """Find every member's data, in the order of the directory; notes overlaps, gaps and headers that disagree.
+    """Locate each member's data in directory order, logging overlaps, gaps and header mismatches.
 
-    A member without a local header is noted as fatal, and then nothing is placed.
+    A missing local header is fatal and gives an empty result.
     """
-    placed: list[Placed] = []
+    locations: list[Placed] = []
     for member in members:
-        one = _placed(file, member, end.directory_start, log)
-        if one is None:
+        location = _placed(file, member, end.directory_start, log)
+        if location is None:
             return ()
-        placed.append(one)
-    _check_ranges(file, placed, end.directory_start, log)
-    return tuple(placed)
+        locations.append(location)
+    _check_ranges(file, locations, end.directory_start, log)
+    return tuple(locations)
 
 
 def _placed(file: int, member: ArchiveMember, directory_start: int, log: OddityLog) -> Placed | None:
     in_range = member.header_offset <= directory_start - _LOCAL_FORM.size
-    head = os.pread(file, _LOCAL_FORM.size, member.header_offset) if in_range else b""
-    if len(head) < _LOCAL_FORM.size or head[:4] != _LOCAL:
+    header = os.pread(file, _LOCAL_FORM.size, member.header_offset) if in_range else b""
+    if len(header) < _LOCAL_FORM.size or header[:4] != _LOCAL:
         log.note(OddityCode.LOCAL_HEADER, f"“{shown(member.name)}” has no local header", fatal=True)
         return None
-    _, _, flags, method, _, _, crc, compressed, size, name_length, extra_length = _LOCAL_FORM.unpack(head)
+    _, _, flags, method, _, _, crc, compressed, size, name_length, extra_length = _LOCAL_FORM.unpack(header)
     rest = os.pread(file, name_length + extra_length, member.header_offset + _LOCAL_FORM.size)
     data_start = member.header_offset + _LOCAL_FORM.size + name_length + extra_length
     name = rest[:name_length]
@@ -96,34 +96,34 @@ def _compare(member: ArchiveMember, local: ArchiveMember, log: OddityLog) -> Non
         ("encryption", member.encrypted, local.encrypted),
     ]
     deferred = member.has_descriptor or local.has_descriptor
-    for what, listed, stated in (
+    for field, central_value, local_value in (
         ("checksum", member.crc, local.crc),
         ("compressed size", member.compressed_size, local.compressed_size),
         ("size", member.size, local.size),
     ):
-        if not (deferred and stated == 0):
-            pairs.append((what, listed, stated))
-    for what, listed, stated in pairs:
-        if listed != stated:
+        if not (deferred and local_value == 0):
+            pairs.append((field, central_value, local_value))
+    for field, central_value, local_value in pairs:
+        if central_value != local_value:
             log.note(
                 OddityCode.LOCAL_HEADER,
-                f"“{shown(member.name)}” has another {what} in its local header than in the central directory",
+                f"“{shown(member.name)}” has another {field} in its local header than in the central directory",
                 fatal=True,
             )
 
 
 def _check_ranges(file: int, placed: Iterable[Placed], directory_start: int, log: OddityLog) -> None:
-    """Walk the file from its start; what members claim must follow one another up to the central directory."""
-    reached = 0
-    before: ArchiveMember | None = None
-    for one in sorted(placed, key=lambda one: one.start):
-        _check_gap(file, reached, one.start, before, one.member, log)
-        reached = max(reached, one.data_end)
-        before = one.member
-    if reached > directory_start:
+    """Check that members are contiguous from the start of the file to the central directory."""
+    offset = 0
+    previous: ArchiveMember | None = None
+    for location in sorted(placed, key=lambda location: location.start):
+        _check_gap(file, offset, location.start, previous, location.member, log)
+        offset = max(offset, location.data_end)
+        previous = location.member
+    if offset > directory_start:
         log.note(OddityCode.OVERLAP, "a member's data runs into the central directory", fatal=True)
     else:
-        _check_gap(file, reached, directory_start, before, None, log)
+        _check_gap(file, offset, directory_start, previous, None, log)
 
 
 def _check_gap(
@@ -139,14 +139,14 @@ def _check_gap(
 
 
 def _descriptor_lengths(file: int, at: int, member: ArchiveMember) -> tuple[int, ...]:
-    """How long a data descriptor after `member` may be: with or without its signature, with short or long sizes."""
+    """Return the valid lengths of the member's data descriptor, for 32-bit and 64-bit sizes."""
     if not member.has_descriptor:
         return ()
-    signed = os.pread(file, 4, at) == _DESCRIPTOR_SIGNATURE
-    return (16, _LONGEST_DESCRIPTOR) if signed else (12, 20)
+    has_signature = os.pread(file, 4, at) == _DESCRIPTOR_SIGNATURE
+    return (16, _LONGEST_DESCRIPTOR) if has_signature else (12, 20)
 
 
 def descriptor_crc(file: int, at: int) -> int:
-    """The checksum in the data descriptor at `at`, with or without its signature, read as Go reads it."""
+    """Read the CRC from the data descriptor at offset `at`. As in Go, the signature is optional."""
     data = os.pread(file, 8, at)
     return int.from_bytes(data[4:8] if data[:4] == _DESCRIPTOR_SIGNATURE else data[:4], "little")

@@ -1,4 +1,4 @@
-"""What is odd about the names and modes of an archive's members, told from the central directory alone."""
+"""Checks the names and modes in a zip central directory for anomalies."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ PROVIDER_PREFIX: Final = "terraform-provider-"
 
 
 def clean_name(name: bytes) -> bytes:
-    """The path that a member's name stands for: no empty parts, no `.`, no leading slash. Empty for the root."""
+    """Normalise a name by removing empty components, `.` and any leading slash. The root becomes empty."""
     return b"/".join(part for part in name.split(b"/") if part not in (b"", b"."))
 
 
 def climbs(name: bytes) -> bool:
-    """Whether a part of the name is `..`; a backslash separates parts too, as for the clients."""
+    """Check for a `..` component. As in Terraform, a backslash is also a separator."""
     return b".." in _SLASHES.split(name)
 
 
 def note_names(members: Iterable[ArchiveMember], log: OddityLog) -> None:
-    """Note every odd name, kind, mode, method and flag."""
+    """Log unusual names, file types, modes, compression methods and flags."""
     seen: set[bytes] = set()
     folded: dict[bytes, bytes] = {}
     for member in members:
@@ -80,7 +80,7 @@ def _note_kind(member: ArchiveMember, log: OddityLog) -> None:
 
 
 def root_executables(members: Iterable[ArchiveMember]) -> tuple[str, ...]:
-    """The files at the root that are called like a provider's executable, in the byte order of their names."""
+    """Return the top-level files that are named like a provider executable, sorted bytewise."""
     names = {clean_name(member.name) for member in members if not member.is_folder}
     return tuple(
         name.decode("utf-8", "backslashreplace")
@@ -90,7 +90,7 @@ def root_executables(members: Iterable[ArchiveMember]) -> tuple[str, ...]:
 
 
 def note_executables(executables: tuple[str, ...], log: OddityLog) -> None:
-    """Note that there is no executable, or that there are several to choose from."""
+    """Log an anomaly unless there is exactly one executable."""
     if not executables:
         log.note(OddityCode.NO_EXECUTABLE, f"no file at its root is called {PROVIDER_PREFIX}…, so nothing can start")
     elif len(executables) > 1:

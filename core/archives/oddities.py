@@ -1,7 +1,7 @@
-"""What is odd about an archive, as values: each kind once, with the first name it was seen at and how often.
+"""Archive anomalies, reported once per kind with the first occurrence and a count.
 
-An oddity that is `fatal` means that no `h1` is claimed, because the clients could not compute one either or because two
-readers of the same bytes could see different contents.
+After a fatal anomaly no `h1` is computed, because Terraform could not compute one either or because zip readers could
+disagree about the content.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ _SHOWN_NAME: Final = 120
 
 
 class OddityCode(StrEnum):
-    """Every kind of oddity; the value is the stable word for reports."""
+    """The kind of archive anomaly. The values are stable and appear in reports."""
 
     ABSOLUTE_NAME = "absolute-name"
     BACKSLASH_NAME = "backslash-name"
@@ -54,30 +54,30 @@ class OddityCode(StrEnum):
 
 
 class Oddity(Struct, frozen=True, kw_only=True):
-    """One kind of oddity of one archive."""
+    """An anomaly in an archive."""
 
     code: OddityCode
     message: str
-    """One sentence; it quotes names as they are stored, so it is hostile text."""
+    """Untrusted text, because it quotes member names verbatim."""
     fatal: bool = False
-    """Whether no `h1` is claimed because of it."""
+    """Whether the anomaly prevents computing an `h1`."""
 
 
 def shown(name: bytes) -> str:
-    """A member's raw name as text for messages: bytes that are not UTF-8 as `\\xNN`, cut where it is very long."""
+    """Format a raw name for messages, escaping invalid UTF-8 and truncating long names."""
     text = name.decode("utf-8", "backslashreplace")
     return text if len(text) <= _SHOWN_NAME else f"{text[:_SHOWN_NAME]}…"
 
 
 class OddityLog:
-    """Collects oddities while an archive is read; however many members share one, it is kept once."""
+    """Collects the anomalies of an archive, one per code."""
 
     def __init__(self) -> None:
         self._first: dict[OddityCode, tuple[str, bool]] = {}
         self._more: dict[OddityCode, int] = {}
 
     def note(self, code: OddityCode, message: str, *, fatal: bool = False) -> None:
-        """Record one sighting. A kind that was fatal once stays fatal."""
+        """Record an anomaly. A code is fatal if any of its occurrences is."""
         if code not in self._first:
             self._first[code] = (message, fatal)
             return
@@ -87,17 +87,17 @@ class OddityLog:
 
     @property
     def fatal(self) -> bool:
-        """Whether some oddity so far forbids to claim an `h1`."""
+        """Whether any recorded anomaly prevents computing an `h1`."""
         return any(fatal for _, fatal in self._first.values())
 
     def oddities(self) -> tuple[Oddity, ...]:
-        """Everything seen, the fatal ones first, else in the order of the first sighting."""
-        found = [
+        """Return the anomalies in order of first occurrence, with fatal ones first."""
+        anomalies = [
             Oddity(code=code, message=f"{message}{self._suffix(code)}", fatal=fatal)
             for code, (message, fatal) in self._first.items()
         ]
-        return tuple(sorted(found, key=lambda oddity: not oddity.fatal))
+        return tuple(sorted(anomalies, key=lambda anomaly: not anomaly.fatal))
 
     def _suffix(self, code: OddityCode) -> str:
-        more = self._more.get(code, 0)
-        return f" (and {more} more like it)" if more else ""
+        count = self._more.get(code, 0)
+        return f" (and {count} more like it)" if count else ""

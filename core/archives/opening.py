@@ -1,4 +1,4 @@
-"""Opens a zip archive: which members it has, where their data lies, what is odd about it. Nothing is inflated."""
+"""Reads and validates the structure of a zip archive without decompressing it."""
 
 from __future__ import annotations
 
@@ -13,18 +13,16 @@ from lockwarden.core.archives.oddities import OddityCode, OddityLog
 
 
 class OpenedArchive(Struct, frozen=True, kw_only=True):
-    """The members of an archive."""
-
     announced: int
-    """How many there are, by its end record."""
+    """The entry count that the end record declares."""
     members: tuple[ArchiveMember, ...]
-    """None of them where the directory is over the limits."""
+    """Empty if the central directory exceeds the limits."""
     placed: tuple[Placed, ...]
-    """The same with their data; none of them where something fatal is odd."""
+    """The members with their data ranges. Empty after a fatal anomaly."""
 
 
 def open_archive(file: int, size: int, limits: ArchiveLimits, log: OddityLog) -> OpenedArchive:
-    """What an open file of some size holds. Raises ArchiveError when it is no zip archive, OSError."""
+    """List and locate the members of an open file. Raises OSError, or ArchiveError for an invalid zip archive."""
     end = read_end_record(file, size, log)
     if end.members > limits.members or end.directory_size > limits.directory_size:
         log.note(
@@ -37,8 +35,8 @@ def open_archive(file: int, size: int, limits: ArchiveLimits, log: OddityLog) ->
     members = read_directory(file, end)
     note_names(members, log)
     if sum(member.size for member in members) > limits.unpacked_size:
-        # Before the work, where the directory itself already promises too much.
+        # Fail before decompressing if the declared sizes already exceed the limit.
         limit = limits.unpacked_size // (1024 * 1024)
         log.note(OddityCode.TOO_LARGE, f"it unpacks to more than the limit of {limit} MiB", fatal=True)
-    placed: tuple[Placed, ...] = () if log.fatal else place(file, members, end, log)
-    return OpenedArchive(announced=end.members, members=members, placed=() if log.fatal else placed)
+    locations: tuple[Placed, ...] = () if log.fatal else place(file, members, end, log)
+    return OpenedArchive(announced=end.members, members=members, placed=() if log.fatal else locations)

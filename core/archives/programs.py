@@ -1,4 +1,4 @@
-"""What runs a program, by its first bytes: enough to tell the packages of two platforms apart, and never more."""
+"""Identifies executable formats from their headers, only as far as needed to distinguish platforms."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import struct
 from typing import Final
 
 HEAD: Final = 1024
-"""Bytes of a program that are looked at."""
+"""The number of leading bytes to inspect."""
 _ELF: Final = b"\x7fELF"
 _ELF_MACHINES: Final = {0x03: "386", 0x28: "arm", 0x3E: "x86-64", 0xB7: "aarch64", 0xF3: "riscv", 0x15: "ppc64"}
 _ELF_SYSTEMS: Final = {9: " for FreeBSD", 6: " for Solaris", 12: " for OpenBSD", 2: " for NetBSD"}
@@ -18,18 +18,18 @@ _UNKNOWN: Final = "unknown machine"
 
 
 def program_kind(head: bytes) -> str:
-    """Its format and machine, such as `ELF x86-64`; `no known program` for anything else."""
+    """Return the executable format and architecture, such as `ELF x86-64`, or `no known program`."""
     if head.startswith(_ELF) and len(head) >= 20:
-        order = ">" if head[5] == 2 else "<"
-        (machine,) = struct.unpack_from(f"{order}H", head, 18)
+        byte_order = ">" if head[5] == 2 else "<"
+        (machine,) = struct.unpack_from(f"{byte_order}H", head, 18)
         return f"ELF {_ELF_MACHINES.get(machine, _UNKNOWN)}{_ELF_SYSTEMS.get(head[7], '')}"
     if len(head) >= 8:
         magic, machine = struct.unpack_from("<2I", head)
         if magic in _MACH_O:
             return f"Mach-O {_MACH_O_MACHINES.get(machine, _UNKNOWN)}"
     if head.startswith(b"MZ") and len(head) >= _PE_OFFSET + 4:
-        (at,) = struct.unpack_from("<I", head, _PE_OFFSET)
-        if head[at : at + 4] == b"PE\0\0" and len(head) >= at + 6:
-            (machine,) = struct.unpack_from("<H", head, at + 4)
+        (offset,) = struct.unpack_from("<I", head, _PE_OFFSET)
+        if head[offset : offset + 4] == b"PE\0\0" and len(head) >= offset + 6:
+            (machine,) = struct.unpack_from("<H", head, offset + 4)
             return f"PE {_PE_MACHINES.get(machine, _UNKNOWN)}"
     return "no known program"

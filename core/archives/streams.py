@@ -1,4 +1,4 @@
-"""One compressed stream, in pieces of bounded size, whatever a small piece unpacks to."""
+"""Stream decompressors that yield chunks of bounded size, whatever the compression ratio."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ if TYPE_CHECKING:
     import lzma
 
 PIECE: Final = 1024 * 1024
-"""Bytes of a piece at most."""
+"""Maximum chunk size in bytes."""
 _GZIP: Final = 31
 _XZ_MEMORY: Final = 256 * 1024 * 1024
-"""Bytes that a stream may ask a decoder for; the largest preset of xz needs 65 MiB."""
+"""The decoder's memory limit. The largest xz preset needs 65 MiB."""
 
 
 class DamagedStreamError(Exception):
-    """A stream holds what no such stream can hold."""
+    """The compressed data is corrupt."""
 
 
 class _Reader(Protocol):
-    """What a library reads a stream with."""
+    """The interface shared by the zlib, bz2 and lzma decompressors."""
 
     @property
     def eof(self) -> bool: ...
@@ -36,36 +36,35 @@ class _Reader(Protocol):
 
 
 class CompressedStream(ABC):
-    """One stream; what follows it is behind it."""
+    """Decompresses a single stream and retains any data that follows it."""
 
     _reader: _Reader
     _damage: type[Exception]
 
     @property
     def ended(self) -> bool:
-        """Whether its end was met."""
         return self._reader.eof
 
     @property
     def behind(self) -> bytes:
-        """What followed its end in what it was given last."""
+        """The input that follows the end of the stream."""
         return self._reader.unused_data
 
     def decompress(self, data: bytes) -> Iterator[bytes]:
-        """What more of it holds, in pieces of at most `PIECE`. Raises DamagedStreamError."""
-        given: bytes | None = data
-        while given is not None and not self.ended:
+        """Decompress more input into chunks of at most `PIECE` bytes. Raises DamagedStreamError."""
+        pending: bytes | None = data
+        while pending is not None and not self.ended:
             try:
-                piece = self._reader.decompress(given, PIECE)
+                chunk = self._reader.decompress(pending, PIECE)
             except self._damage as error:
                 raise DamagedStreamError from error
-            given = self._left(piece)
-            if piece:
-                yield piece
+            pending = self._left(chunk)
+            if chunk:
+                yield chunk
 
     @abstractmethod
     def _left(self, piece: bytes) -> bytes | None:
-        """What it has to be given to go on after a piece; None when that takes more of the stream."""
+        """Return the input for the next call, or None if more of the stream is needed."""
 
 
 class GzipStream(CompressedStream):
@@ -82,7 +81,7 @@ class GzipStream(CompressedStream):
 
 
 class _StandardStream(CompressedStream):
-    """What Python's own library reads, which keeps what it has not used."""
+    """Wraps a standard library decompressor, which buffers unconsumed input itself."""
 
     def __init__(self, reader: bz2.BZ2Decompressor | lzma.LZMADecompressor, damage: type[Exception]) -> None:
         self._reader = self._keeping = reader
@@ -93,14 +92,13 @@ class _StandardStream(CompressedStream):
 
 
 def bzip2_stream() -> CompressedStream:
-    """A stream of a bzip2 file."""
     import bz2  # few commands need it
 
     return _StandardStream(bz2.BZ2Decompressor(), OSError)
 
 
 def xz_stream() -> CompressedStream:
-    """A stream of an xz file, which may take the memory of its greatest common preset several times."""
+    """Create an xz decompressor with a memory limit."""
     import lzma  # few commands need it
 
     return _StandardStream(lzma.LZMADecompressor(format=lzma.FORMAT_XZ, memlimit=_XZ_MEMORY), lzma.LZMAError)

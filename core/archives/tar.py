@@ -1,7 +1,7 @@
-"""Reads tar streams strictly, entry by entry, with what the files in them hold. Nothing is put anywhere here.
+"""A strict streaming tar reader that does not write to disk.
 
-Formats: POSIX ustar and pax, and GNU tar's long names, as the tools that build container images write them. Whatever
-two readers could understand differently is an error.
+Supports POSIX ustar, pax and GNU long names, as written by container build tools. Anything that tar readers could
+interpret differently is an error.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from lockwarden.core.values.errors import ArchiveError
 
 _BLOCK: Final = 512
 _MAX_EXTENSION: Final = 1024 * 1024
-"""Bytes of a long name or of a pax header."""
+"""Maximum size in bytes of a long name or pax header."""
 _MAX_NAME: Final = 4096
 _PIECE: Final = 1024 * 1024
 _REGULAR: Final = frozenset({b"0", b"\0", b"7"})
@@ -29,7 +29,7 @@ _HINT: Final = "ask who made it"
 
 
 class MemberKind(StrEnum):
-    """What an entry is. Anything else that tar knows is an error."""
+    """The supported tar entry types."""
 
     FILE = "file"
     FOLDER = "folder"
@@ -41,30 +41,25 @@ _KINDS: Final = {b"1": MemberKind.HARD_LINK, b"2": MemberKind.LINK, b"5": Member
 
 
 class TarEntry(Struct, frozen=True, kw_only=True):
-    """One entry."""
-
     name: bytes
-    """As stored."""
     kind: MemberKind
     target: bytes = b""
-    """What a link points at, as stored."""
+    """The raw link target."""
     mode: int = 0
-    """As stored: permissions, and with some writers the kind once more."""
+    """The raw mode. Some writers include the file type as well as the permissions."""
     digest: bytes = b""
-    """SHA-256 of a file's content, where it was hashed."""
+    """The SHA-256 digest of a file's content, if it was hashed."""
 
 
 class TarSource(Protocol):
-    """A stream of bytes."""
-
     def read(self, size: int) -> bytes:
-        """Exactly `size` bytes, or fewer at the end of the stream."""
+        """Read exactly `size` bytes, or fewer at the end of the stream."""
         ...
 
 
 @dataclass(slots=True, kw_only=True)
 class _Extension:
-    """What precedes an entry and changes it."""
+    """Overrides for the next entry, from pax or GNU headers."""
 
     name: bytes | None = None
     target: bytes | None = None
@@ -72,21 +67,21 @@ class _Extension:
 
 
 def entries_of(source: TarSource) -> Iterator[TarEntry]:
-    """The entries up to the end of the archive, hashed. Raises ArchiveError as `members_of` does."""
+    """Yield each entry with its digest. Raises the same errors as `read_tar_entries`."""
     for entry, content in members_of(source):
         if entry.kind is not MemberKind.FILE:
             yield entry
             continue
         digest = hashlib.sha256()
-        for piece in content:
-            digest.update(piece)
+        for chunk in content:
+            digest.update(chunk)
         yield replace(entry, digest=digest.digest())
 
 
 def members_of(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[bytes]]]:
-    """The entries up to the end of the archive, each with its content in pieces, which go with the next entry.
+    """Yield each entry with an iterator over its content, which is valid until the next entry is read.
 
-    Raises ArchiveError for what is no tar, cut off, or ambiguous.
+    Raises ArchiveError if the archive is invalid, truncated or ambiguous.
     """
     extension = _Extension()
     while (header := _header(source)) is not None:
@@ -106,52 +101,52 @@ def members_of(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[bytes]]]:
             content = _content(source, length if entry.kind is MemberKind.FILE else 0, entry.name)
             yield entry, content
             for _ in content:
-                pass  # whatever was not asked for
+                pass  # skip unread content
             extension = _Extension()
     if extension != _Extension():
         raise _broken("it ends after a header that belongs to another entry")
 
 
 def _header(source: TarSource) -> bytes | None:
-    """The next header, or None at the end of the archive."""
+    """Return the next header, or None at the end of the archive."""
     block = source.read(_BLOCK)
     if not block or not block.strip(b"\0"):
         return None
     if len(block) < _BLOCK:
         raise _broken("it is cut off in a header")
-    stated = _number(block[148:156])
-    bare = block[:148] + b" " * 8 + block[156:]
-    if stated != sum(bare) and stated != sum(byte - 256 if byte > 127 else byte for byte in bare):
+    checksum = _number(block[148:156])
+    blanked = block[:148] + b" " * 8 + block[156:]
+    if checksum != sum(blanked) and checksum != sum(byte - 256 if byte > 127 else byte for byte in blanked):
         raise _broken("the checksum of a header is wrong")
     return block
 
 
 def _entry(header: bytes, extension: _Extension) -> TarEntry:
     name = _name(header) if extension.name is None else extension.name
-    letter = header[156:157]
+    type_flag = header[156:157]
     target = _text(header[157:257]) if extension.target is None else extension.target
     if max(len(name), len(target)) > _MAX_NAME:
         raise _broken(f"a name in it is longer than {_MAX_NAME} bytes")
     mode = _number(header[100:108])
-    if letter in _KINDS:
-        # Such an entry has no content, whatever size its header gives.
-        return TarEntry(name=name, kind=_KINDS[letter], target=target, mode=mode)
-    if letter not in _REGULAR:
+    if type_flag in _KINDS:
+        # Links and directories have no content, regardless of the declared size.
+        return TarEntry(name=name, kind=_KINDS[type_flag], target=target, mode=mode)
+    if type_flag not in _REGULAR:
         raise ArchiveError(
             f"“{shown(name)}” is neither a file nor a folder nor a link", code=ArchiveFault.SPECIAL_FILE, hint=_HINT
         )
-    folder = letter == b"\0" and name.endswith(b"/")
-    return TarEntry(name=name, kind=MemberKind.FOLDER if folder else MemberKind.FILE, mode=mode)
+    is_directory = type_flag == b"\0" and name.endswith(b"/")
+    return TarEntry(name=name, kind=MemberKind.FOLDER if is_directory else MemberKind.FILE, mode=mode)
 
 
 def _content(source: TarSource, size: int, name: bytes) -> Iterator[bytes]:
-    left = size
-    while left:
-        piece = source.read(min(left, _PIECE))
-        if not piece:
+    remaining = size
+    while remaining:
+        chunk = source.read(min(remaining, _PIECE))
+        if not chunk:
             raise _broken(f"it is cut off in “{shown(name)}”")
-        yield piece
-        left -= len(piece)
+        yield chunk
+        remaining -= len(chunk)
     _skip_padding(source, size)
 
 
@@ -182,7 +177,7 @@ def _text(field: bytes) -> bytes:
 
 
 def _number(field: bytes) -> int:
-    """A number in octal digits, or in binary as GNU tar writes large ones."""
+    """Parse an octal number, or the binary encoding that GNU tar uses for large numbers."""
     if field[0] & 0x80:
         if field[0] & 0x40:
             raise _broken("a header holds a negative number")
@@ -194,19 +189,19 @@ def _number(field: bytes) -> int:
 
 
 def _records(data: bytes) -> Iterator[tuple[bytes, bytes]]:
-    """The records of a pax header, `LENGTH NAME=VALUE` and a line feed each."""
-    at = 0
-    while at < len(data):
-        length_text, space, _ = data[at : at + 20].partition(b" ")
+    """Parse newline-terminated `LENGTH NAME=VALUE` records."""
+    offset = 0
+    while offset < len(data):
+        length_text, space, _ = data[offset : offset + 20].partition(b" ")
         if not space or not length_text.isdigit():
             raise _broken("a pax header cannot be read")
-        end = at + int(length_text)
-        record = data[at + len(length_text) + 1 : end]
+        end = offset + int(length_text)
+        record = data[offset + len(length_text) + 1 : end]
         name, equals, value = record[:-1].partition(b"=")
         if end > len(data) or not record.endswith(b"\n") or not equals or not name:
             raise _broken("a pax header cannot be read")
         yield name, value
-        at = end
+        offset = end
 
 
 def _apply_pax(data: bytes, extension: _Extension) -> None:
@@ -223,7 +218,7 @@ def _apply_pax(data: bytes, extension: _Extension) -> None:
 
 
 def _check_global(data: bytes) -> None:
-    """A header for all entries may hold remarks, not names or sizes, over which readers disagree."""
+    """Reject a global header that sets names or sizes, because tar readers disagree about its effect."""
     for name, _ in _records(data):
         _refuse_sparse(name)
         if name in {b"path", b"linkpath", b"size"}:

@@ -1,8 +1,7 @@
-"""Unpacks archives of modules into a folder, by their kind: zip, or tar in gzip, bzip2 or xz, as the clients do.
+"""Extracts module archives as Terraform and OpenTofu do: zip, or tar compressed with gzip, bzip2 or xz.
 
-Of a tar, the clients' extraction (go-getter 1.8.6, `decompress_tar.go`) makes files and folders alone: a link becomes
-an empty file. Devices and pipes, of which it does the same, are refused, and so is what two readers could see
-differently.
+Their tar extractor (go-getter 1.8.6, `decompress_tar.go`) turns links, devices and pipes into empty files. This module
+does the same for links, but rejects devices, pipes and ambiguous archives.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ _COMPRESSIONS: Final[Mapping[str, Compression]] = {
     "tar.xz": Compression.XZ,
     "txz": Compression.XZ,
 }
-"""By the words that the clients have for kinds of archives. They take no tar that is not compressed."""
+"""Keyed by Terraform's archive type names. Terraform and OpenTofu do not accept uncompressed tar."""
 _BEGINNINGS: Final = (
     (b"\x1f\x8b", Compression.GZIP),
     (b"BZh", Compression.BZIP2),
@@ -56,14 +55,14 @@ def unpack_archive(
     limits: ArchiveLimits | None = None,
     stop: Callable[[], bool] = lambda: False,
 ) -> int:
-    """Unpack an open archive of a kind, or with an empty one of whatever its first bytes say; how many files it has.
+    """Extract an open archive and return the file count. If `kind` is empty, detect it from the first bytes.
 
-    The folder is empty, and nobody else can write to it. It blocks. Raises ArchiveError, as `unpack` does.
+    The destination must be empty and not writable by other users. Blocks and raises ArchiveError like `unpack_zip`.
     """
     compression = _COMPRESSIONS.get(kind)
     if not kind:
-        beginning = os.pread(file, 6, 0)
-        compression = next((each for begins, each in _BEGINNINGS if beginning.startswith(begins)), None)
+        header = os.pread(file, 6, 0)
+        compression = next((candidate for magic, candidate in _BEGINNINGS if header.startswith(magic)), None)
     elif kind != _ZIP and compression is None:
         raise ArchiveError(
             f"a single file that is compressed ({kind}) is no package of a module", code=ArchiveFault.NOT_UNPACKED
@@ -102,28 +101,28 @@ def _unpack_tar(
 
 
 def _counted(file: int, compression: Compression, budget: UnpackBudget) -> Iterator[bytes]:
-    for piece in decompressed(_raw(file, budget), compression, budget):
-        budget.spend(len(piece))
-        yield piece
+    for chunk in decompressed(_raw(file, budget), compression, budget):
+        budget.spend(len(chunk))
+        yield chunk
 
 
 def _raw(file: int, budget: UnpackBudget) -> Iterator[bytes]:
-    at = 0
-    while piece := os.pread(file, _READ, at):
-        at += len(piece)
-        budget.consumed += len(piece)
-        yield piece
+    offset = 0
+    while chunk := os.pread(file, _READ, offset):
+        offset += len(chunk)
+        budget.consumed += len(chunk)
+        yield chunk
 
 
 def _put(folder: bytes, entry: TarEntry, content: Iterator[bytes]) -> int:
-    """Make what an entry stands for; how many files that is."""
-    is_folder = entry.kind is MemberKind.FOLDER
+    """Extract an entry and return the number of files created."""
+    is_directory = entry.kind is MemberKind.FOLDER
     if entry.mode & ~0o7777 not in {0, _KINDS[entry.kind]}:
         raise ArchiveError(
             f"“{shown(entry.name)}” is one thing by its kind and another by its mode", code=ArchiveFault.BROKEN_TAR
         )
-    path = path_within(entry.name, is_folder=is_folder)
-    if is_folder:
+    path = path_within(entry.name, is_folder=is_directory)
+    if is_directory:
         make_folders(folder, path)
         return 0
     write_file(folder, path, content, permissions=entry.mode & 0o777)

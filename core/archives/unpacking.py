@@ -1,7 +1,6 @@
-"""Unpacks a zip archive into a folder: the clients' extraction (go-getter 1.8.6), which makes files and folders alone.
+"""Extracts zip archives as Terraform and OpenTofu do (go-getter 1.8.6), creating only files and directories.
 
-A link becomes a file with the link's text, so that no name in the archive leads anywhere but into the folder. What two
-readers could see differently is not unpacked at all.
+A symlink becomes a file containing its target, so no path can escape the destination. Ambiguous archives are rejected.
 """
 
 from __future__ import annotations
@@ -23,25 +22,28 @@ from lockwarden.core.values.errors import ArchiveError
 def unpack(
     file: int, folder: Path, *, limits: ArchiveLimits | None = None, stop: Callable[[], bool] = lambda: False
 ) -> int:
-    """Unpack an open archive into a folder that is empty and that nobody else can write to; how many files it has.
+    """Extract an open zip archive and return the file count. This blocks, so call it in a thread.
 
-    Blocks: call it in a thread. Raises ArchiveError when it is no archive, holds more than the limits or what cannot be
-    unpacked, or when `stop` said so; then what was written so far is there, and whose folder it is removes it.
+    The destination must be empty and not writable by other users. Raises ArchiveError if the archive is invalid,
+    exceeds the limits or cannot be extracted, or if `stop` returns true. The caller must remove any partial output.
     """
-    bounds = limits or ArchiveLimits()
+    effective_limits = limits or ArchiveLimits()
     log = OddityLog()
     try:
-        opened = open_archive(file, os.fstat(file).st_size, bounds, log)
+        archive = open_archive(file, os.fstat(file).st_size, effective_limits, log)
         if log.fatal:
-            first = log.oddities()[0]
-            raise ArchiveError(first.message, code=ArchiveFault.NOT_UNPACKED)
-        if not opened.members:
+            anomaly = log.oddities()[0]
+            raise ArchiveError(anomaly.message, code=ArchiveFault.NOT_UNPACKED)
+        if not archive.members:
             raise ArchiveError("empty archive", code=ArchiveFault.EMPTY_ARCHIVE)
         budget = UnpackBudget(
-            max_size=bounds.unpacked_size, max_ratio=bounds.ratio, ratio_floor=bounds.ratio_floor, stop=stop
+            max_size=effective_limits.unpacked_size,
+            max_ratio=effective_limits.ratio,
+            ratio_floor=effective_limits.ratio_floor,
+            stop=stop,
         )
-        for placed in opened.placed:
-            _unpack(file, os.fsencode(folder), placed, budget, log)
+        for location in archive.placed:
+            _unpack(file, os.fsencode(folder), location, budget, log)
     except MemberError as error:
         raise ArchiveError(error.message, code=ArchiveFault.NOT_UNPACKED) from error
     except ReadingStoppedError as error:
@@ -50,7 +52,7 @@ def unpack(
         ) from error
     except OSError as error:
         raise ArchiveError(f"it cannot be unpacked: {error.strerror}", code=ArchiveFault.NOT_UNPACKED) from error
-    return sum(not member.is_folder for member in opened.members)
+    return sum(not member.is_folder for member in archive.members)
 
 
 def _unpack(file: int, folder: bytes, placed: Placed, budget: UnpackBudget, log: OddityLog) -> None:
@@ -59,6 +61,6 @@ def _unpack(file: int, folder: bytes, placed: Placed, budget: UnpackBudget, log:
     if member.is_folder:
         make_folders(folder, path)
         for _ in content_of(file, placed, budget, log):
-            pass  # read, since the clients would notice that it is damaged
+            pass  # read the content to detect corruption, as Terraform does
         return
     write_file(folder, path, content_of(file, placed, budget, log), permissions=member.permissions)

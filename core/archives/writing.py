@@ -1,6 +1,6 @@
-"""Makes the files and folders of an archive below a folder, and nothing else; whatever name the archive has for them.
+"""Writes extracted files and directories, confined to the destination.
 
-The clients' extraction (go-getter 1.8.6) makes no links of the archive's links, so that no name leads anywhere else.
+As in go-getter 1.8.6, links are never created, so no path can resolve outside the destination.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
 MOST_FOLDERS: Final = 256
-"""Folders within each other, of which programs make one call each: a thousand break even those that remove them."""
+"""A depth of about a thousand overflows recursive tools, including those that delete directories."""
 _FOLDER_MODE: Final = 0o755
 _WRITING_MODE: Final = 0o600
-"""While its content comes, nobody else may read a file."""
+"""Keeps a file private while it is being written."""
 
 
 def path_within(name: bytes, *, is_folder: bool) -> bytes:
-    """Where an archive's name leads below the folder. Raises ArchiveError for one that leads nowhere there."""
+    """Return a member's path relative to the destination. Raises ArchiveError for an unsafe or invalid name."""
     if climbs(name):
         raise ArchiveError(f"entry contains “..”: “{shown(name)}”", code=ArchiveFault.CLIMBING_NAME)
     path = clean_name(name)
@@ -38,18 +38,17 @@ def path_within(name: bytes, *, is_folder: bool) -> bytes:
 
 
 def write_file(folder: bytes, path: bytes, pieces: Iterable[bytes], *, permissions: int) -> None:
-    """Write a file and the folders above it; of a name that comes twice the last content stays. Raises OSError."""
+    """Write a file, creating its parents and replacing any earlier duplicate. Raises OSError."""
     make_folders(folder, path.rpartition(b"/")[0])
     target = os.path.join(folder, path)  # noqa: PTH118 - names are bytes
     flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW | os.O_CLOEXEC
     _writable_again(target)
-    with open(os.open(target, flags, _WRITING_MODE), "wb") as written:  # noqa: PTH123
-        written.writelines(pieces)
-        os.fchmod(written.fileno(), permissions)
+    with open(os.open(target, flags, _WRITING_MODE), "wb") as output:  # noqa: PTH123
+        output.writelines(pieces)
+        os.fchmod(output.fileno(), permissions)
 
 
 def make_folders(folder: bytes, path: bytes) -> None:
-    """Make the folders of a path. Raises OSError."""
     for part in filter(None, path.split(b"/")):
         folder = os.path.join(folder, part)  # noqa: PTH118 - names are bytes
         try:
@@ -60,7 +59,7 @@ def make_folders(folder: bytes, path: bytes) -> None:
 
 
 def _writable_again(target: bytes) -> None:
-    """Let a name that comes twice be replaced by its last content, whatever the first one's mode is."""
+    """Allow a duplicate entry to overwrite an earlier read-only file."""
     try:
         if stat.S_ISREG(os.lstat(target).st_mode):
             os.chmod(target, _WRITING_MODE)  # noqa: PTH101 - names are bytes

@@ -1,1 +1,1 @@
-"""Reads and writes the HCL of configuration files: texts to items with lines, and values to texts."""
+"""Parser and writer for the HCL used in configuration files."""

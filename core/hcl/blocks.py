@@ -1,7 +1,7 @@
-"""Reads files that hold nothing but blocks of known names with known settings, and refuses all else.
+"""A strict reader for files that contain only known blocks and arguments.
 
-Unlike the CLI configuration, in which the clients pass over what they do not know, such a file decides what is trusted:
-a misspelt word in it must not become a rule that is not there.
+Terraform ignores unknown names in its CLI configuration. These files decide what is trusted, so a typo must not
+silently disable a rule.
 """
 
 from __future__ import annotations
@@ -17,29 +17,28 @@ from lockwarden.core.hcl.parser import read_hcl
 from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value, decoded
 
 MAX_BLOCKS: Final = 10_000
-"""Blocks of one file."""
 MAX_WHOLE: Final = 10**15 - 1
 _DIGITS: Final = 16
-"""As many tell that a number is too large."""
+"""Enough digits to detect that a number is too large."""
 
 
 class PlacedText(Struct, frozen=True):
-    """A text and where it stands."""
+    """A string value and its line number."""
 
     value: str
     line: int
 
 
 class BlockKind(Struct, frozen=True, kw_only=True):
-    """What a block of one name may hold."""
+    """The label and arguments that a block type accepts."""
 
     label: str
-    """What its one label is, for messages; empty when it has none."""
+    """Describes the label in messages. Empty if the block takes no label."""
     settings: tuple[str, ...]
 
 
 class BlockReader:
-    """One block whose settings are asked for by name; one that is wrong is complained of and reads as None."""
+    """Typed access to a block's arguments. An invalid argument adds a diagnostic and reads as None."""
 
     def __init__(
         self, name: str, label: str, line: int, settings: Mapping[str, HclItem], diagnostics: BlockDiagnostics
@@ -51,16 +50,16 @@ class BlockReader:
         self._settings = settings
 
     def line_of(self, name: str) -> int:
-        """Where a setting stands, or the block when it has none of that name."""
+        """Return the line of an argument, or of the block if the argument is not set."""
         return self._settings[name].line if name in self._settings else self.line
 
     def text(self, name: str, *, required: bool = False) -> PlacedText | None:
-        """The text that a setting is set to, which is not empty."""
+        """Read a non-empty string."""
         value = self._value(name, required=required)
         return None if value is None else self._text(value, name, "a text in quotation marks")
 
     def texts(self, name: str, *, required: bool = False) -> tuple[PlacedText, ...] | None:
-        """The texts of a list, which is not empty; without those that are wrong."""
+        """Read a non-empty list of strings, dropping invalid elements."""
         value = self._value(name, required=required)
         if value is None:
             return None
@@ -78,7 +77,6 @@ class BlockReader:
         return tuple(text for text in texts if text is not None)
 
     def truth(self, name: str, *, required: bool = False) -> bool | None:
-        """The truth value that a setting is set to."""
         value = self._value(name, required=required)
         if value is None:
             return None
@@ -88,7 +86,7 @@ class BlockReader:
         return None
 
     def whole(self, name: str, *, required: bool = False) -> int | None:
-        """The whole number that a setting is set to, from 1 to MAX_WHOLE."""
+        """Read an integer from 1 to MAX_INTEGER."""
         value = self._value(name, required=required)
         if value is None:
             return None
@@ -120,24 +118,24 @@ class BlockReader:
     def _wrong(self, value: Value, name: str, wanted: str) -> None:
         match value:
             case Literal(kind=LiteralKind.BOOL):
-                found = "true or false"
+                actual = "true or false"
             case Literal():
-                found = f"a {value.kind}"
+                actual = f"a {value.kind}"
             case HclList():
-                found = "a list"
+                actual = "a list"
             case HclBody():
-                found = "what stands between braces"
+                actual = "what stands between braces"
             case _:
                 assert_never(value)
-        self.diagnostics.add(value.line, f"{shown_name(name)} needs {wanted}, not {found}")
+        self.diagnostics.add(value.line, f"{shown_name(name)} needs {wanted}, not {actual}")
 
 
 def read_blocks(
     data: bytes, kinds: Mapping[str, BlockKind], diagnostics: BlockDiagnostics, *, limit: int
 ) -> tuple[BlockReader, ...]:
-    """The well-formed blocks of a file of at most `limit` bytes, in its order; the rest is complained of.
+    """Return the valid blocks in file order, and add diagnostics for the rest.
 
-    Raises TooManyDiagnostics.
+    `limit` is the maximum file size in bytes. Raises TooManyDiagnostics.
     """
     if len(data) > limit:
         diagnostics.add(0, f"the file is larger than the limit of {limit} bytes")
@@ -166,15 +164,15 @@ def _decode_lines(data: bytes) -> str:
 def _block(item: HclItem, kinds: Mapping[str, BlockKind], diagnostics: BlockDiagnostics) -> BlockReader | None:
     kind = kinds.get(item.name)
     if kind is None:
-        what = "setting" if item.assigned else "block"
-        _unknown(item, f"there is no {what} {shown_name(item.name)} here", kinds, diagnostics)
+        item_type = "setting" if item.assigned else "block"
+        _unknown(item, f"there is no {item_type} {shown_name(item.name)} here", kinds, diagnostics)
         return None
     if item.assigned or not isinstance(item.value, HclBody):
         diagnostics.add(item.line, f"{item.name} is a block and takes no equals sign", hint="leave the = out")
         return None
     if len(item.labels) != (1 if kind.label else 0) or not all(label.strip() for label in item.labels):
-        wanted = f"one label, {kind.label}, in quotation marks" if kind.label else "no label"
-        diagnostics.add(item.line, f"the block {item.name} takes {wanted}")
+        expected = f"one label, {kind.label}, in quotation marks" if kind.label else "no label"
+        diagnostics.add(item.line, f"the block {item.name} takes {expected}")
         return None
     settings = _settings(item.value.items, item.name, kind.settings, diagnostics)
     return BlockReader(item.name, "".join(item.labels), item.line, settings, diagnostics)
@@ -183,25 +181,25 @@ def _block(item: HclItem, kinds: Mapping[str, BlockKind], diagnostics: BlockDiag
 def _settings(
     items: Iterable[HclItem], block: str, known: tuple[str, ...], diagnostics: BlockDiagnostics
 ) -> Mapping[str, HclItem]:
-    found: dict[str, HclItem] = {}
+    arguments: dict[str, HclItem] = {}
     for item in items:
         if item.name not in known:
             _unknown(item, f"the block {block} has no setting {shown_name(item.name)}", known, diagnostics)
         elif not item.assigned:
             diagnostics.add(item.line, f"{shown_name(item.name)} is a setting and needs an equals sign")
-        elif item.name in found:
+        elif item.name in arguments:
             diagnostics.add(
                 item.line,
-                f"{shown_name(item.name)} is set on line {found[item.name].line} already",
+                f"{shown_name(item.name)} is set on line {arguments[item.name].line} already",
                 hint="keep one of the two",
             )
         else:
-            found[item.name] = item
-    return found
+            arguments[item.name] = item
+    return arguments
 
 
 def _unknown(item: HclItem, message: str, known: Iterable[str], diagnostics: BlockDiagnostics) -> None:
     names = tuple(known)
-    right = meant(item.name, names)
-    hint = f"did you mean {right}?" if right else f"known are {listed(names)}"
+    suggestion = meant(item.name, names)
+    hint = f"did you mean {suggestion}?" if suggestion else f"known are {listed(names)}"
     diagnostics.add(item.line, message, hint=hint)

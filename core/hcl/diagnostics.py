@@ -1,4 +1,4 @@
-"""What is wrong with a policy or approvals file, collected so that a person sees all of it at once."""
+"""Collects the errors in a policy or approvals file so that they can be reported together."""
 
 from __future__ import annotations
 
@@ -8,43 +8,40 @@ from typing import Final
 from lockwarden.core.values.diagnostics import Diagnostic
 
 MAX_DIAGNOSTICS: Final = 100
-"""After so many the rest of a file is not judged."""
+"""Validation stops after this many errors."""
 
 _LONGEST_NAME: Final = 64
-"""Characters of a name that are repeated in a message; no setting's name is nearly as long."""
+"""Longer names are truncated in messages. All valid names are much shorter."""
 
 
 class TooManyDiagnostics(Exception):  # noqa: N818
-    """MAX_DIAGNOSTICS are collected."""
+    """The MAX_DIAGNOSTICS limit was reached."""
 
 
 class BlockDiagnostics:
-    """A list of diagnostics that grows."""
-
     def __init__(self) -> None:
         self.diagnostics: list[Diagnostic] = []
 
     def add(self, line: int, message: str, *, hint: str = "") -> None:
-        """Note one more. Raises TooManyDiagnostics."""
+        """Add a diagnostic. Raises TooManyDiagnostics at the limit."""
         self.diagnostics.append(Diagnostic(line=line, message=message, hint=hint))
         if len(self.diagnostics) >= MAX_DIAGNOSTICS:
-            rest = f"after {MAX_DIAGNOSTICS} mistakes the rest of the file was not judged"
-            self.diagnostics.append(Diagnostic(line=line, message=rest))
+            limit_message = f"after {MAX_DIAGNOSTICS} mistakes the rest of the file was not judged"
+            self.diagnostics.append(Diagnostic(line=line, message=limit_message))
             raise TooManyDiagnostics
 
     @property
     def in_order(self) -> tuple[Diagnostic, ...]:
-        """All of them by line."""
         return tuple(sorted(self.diagnostics, key=lambda diagnostic: diagnostic.line))
 
 
 def shown_name(name: str) -> str:
-    """A name for a message, in quotation marks, cut when it is absurdly long."""
+    """Quote a name for a message, truncating it if necessary."""
     return f"“{name if len(name) <= _LONGEST_NAME else name[:_LONGEST_NAME] + '…'}”"
 
 
 def meant(name: str, known: Iterable[str]) -> str:
-    """The known name that somebody probably meant, or the empty string."""
+    """Return the closest candidate for a misspelt name, or an empty string."""
     if len(name) > _LONGEST_NAME:
         return ""
     import difflib
@@ -53,6 +50,6 @@ def meant(name: str, known: Iterable[str]) -> str:
 
 
 def listed(names: Iterable[str]) -> str:
-    """Names as a sentence has them: `a, b and c`."""
+    """Join names as `a, b and c`."""
     *first, last = names
     return f"{', '.join(first)} and {last}" if first else last

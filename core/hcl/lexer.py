@@ -1,7 +1,7 @@
-"""The words of a configuration file: a scanner for HCL 1, the older syntax that the clients read their own with.
+"""Lexer for HCL 1, the syntax of the Terraform and OpenTofu CLI configuration.
 
-It differs from the HCL of lock files: names may be quoted, blocks may stand on one line, commas may separate them, and
-inside of `${…}` a text is kept as it is written.
+Unlike in the HCL 2 of lock files, names may be quoted, blocks may share a line or be separated by commas, and the
+content of `${…}` is preserved verbatim.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from lockwarden.core.hcl.syntax import SyntaxProblem
 from lockwarden.core.values.late_patterns import LatePattern
 
 MAX_WORDS: Final = 200_000
-"""Tokens of one file; real ones have a few hundred."""
+"""Real files have a few hundred tokens."""
 
 _TOKEN: Final = LatePattern(
     r"""(?:[ \t\r\n]|(?:\#|//)[^\n]*)*+(?:
@@ -51,12 +51,10 @@ _LAST_CODE_POINT: Final = 0x10FFFF
 
 
 class HclTokenKind(StrEnum):
-    """What a token is."""
-
     NAME = "name"
     TEXT = "text"
     HEREDOC = "heredoc"
-    """A text over several lines, between `<<WORD` and `WORD`."""
+    """A multi-line string between `<<MARKER` and `MARKER`."""
     NUMBER = "number"
     FLOAT = "float"
     MARK = "mark"
@@ -64,7 +62,7 @@ class HclTokenKind(StrEnum):
 
 
 class HclToken(NamedTuple):
-    """One token: what it is, the value of a text or else its source, and its line."""
+    """A token. `value` is the decoded content of a string, or the source text of any other token."""
 
     kind: HclTokenKind
     value: str
@@ -72,18 +70,20 @@ class HclToken(NamedTuple):
 
 
 class HclScanner:
-    """Hands out the tokens of a text, which has only line feeds as line ends. Every method may raise SyntaxProblem."""
+    """Tokenises text with LF line endings. Any method may raise SyntaxProblem."""
 
     def __init__(self, text: str) -> None:
         self._text = text
         self._position = 0
         self._words = 0
         self._feeds = [match.start() for match in re.finditer("\n", text)]
-        if bad := _RESERVED.search(text):
-            raise SyntaxProblem(self._line(bad.start()), f"the character U+{ord(bad[0]):04X} may not stand in it")
+        if reserved := _RESERVED.search(text):
+            raise SyntaxProblem(
+                self._line(reserved.start()), f"the character U+{ord(reserved[0]):04X} may not stand in it"
+            )
 
     def next(self) -> HclToken:
-        """The next token; END again and again at the end."""
+        """Return the next token, or END once the input is exhausted."""
         self._words += 1
         if self._words > MAX_WORDS:
             raise SyntaxProblem(self._line(self._position), f"it has more than {MAX_WORDS} words")
@@ -91,10 +91,10 @@ class HclScanner:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
                 raise self._bad_character()
-            found = match.lastgroup if match.lastgroup != "anchor" else "heredoc"
-            start, self._position = match.span(found or 0)
+            group = match.lastgroup if match.lastgroup != "anchor" else "heredoc"
+            start, self._position = match.span(group or 0)
             line = self._line(start)
-            match found:
+            match group:
                 case "comment":
                     self._skip_comment(line)
                 case "quote":
@@ -102,7 +102,7 @@ class HclScanner:
                 case "heredoc":
                     return HclToken(HclTokenKind.HEREDOC, self._heredoc(match, line), line)
                 case _:
-                    return HclToken(HclTokenKind(found or ""), match[found or 0], line)
+                    return HclToken(HclTokenKind(group or ""), match[group or 0], line)
 
     def _line(self, position: int) -> int:
         return bisect_left(self._feeds, position) + 1
@@ -123,7 +123,7 @@ class HclScanner:
         return SyntaxProblem(line, f"the character U+{ord(self._text[position]):04X} cannot stand here")
 
     def _quoted(self, line: int) -> str:
-        """What the text stands for whose opening quotation mark was passed."""
+        """Decode a string, starting after its opening quote."""
         value = bytearray()
         while match := _PIECE.match(self._text, self._position):
             self._position = match.end()
@@ -153,7 +153,7 @@ class HclScanner:
         return bytes([code])
 
     def _braced(self, line: int) -> str:
-        """The source of an interpolation up to its closing brace, that included."""
+        """Return the source of an interpolation, including its closing brace."""
         start, depth = self._position, 1
         while depth and (match := _IN_BRACES.match(self._text, self._position)):
             self._position = match.end()
@@ -174,7 +174,7 @@ class HclScanner:
 
 
 def _unindented(content: str) -> str:
-    """The text without the indentation of its last line, which has nothing else, when all its lines have it."""
+    """Remove the closing marker's indentation if every line starts with it."""
     *lines, prefix = content.split("\n")
     if all(line.startswith(prefix) for line in lines):
         return "".join(line.removeprefix(prefix) + "\n" for line in lines)

@@ -1,4 +1,4 @@
-"""Reads HCL 1 into items."""
+"""Recursive-descent parser for HCL 1."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from lockwarden.core.hcl.lexer import HclScanner, HclToken, HclTokenKind
 from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value
 
 MAX_DEPTH: Final = 32
-"""How deep braces and brackets may be nested. A configuration needs four."""
+"""Maximum nesting of braces and brackets. A real configuration needs four levels."""
 
 _BOOLS: Final = frozenset({"true", "false"})
 _LITERALS: Final = {
@@ -20,25 +20,22 @@ _LITERALS: Final = {
 
 
 def read_hcl(text: str) -> tuple[HclItem, ...]:
-    """The items at the top of a text. Raises SyntaxProblem at the first mistake."""
+    """Parse the top-level items. Raises SyntaxProblem at the first error."""
     return _Reader(HclScanner(text.replace("\r\n", "\n"))).items(depth=0)
 
 
 def too_deep(line: int) -> SyntaxProblem:
-    """The problem of something that is nested too deeply."""
     return SyntaxProblem(line, f"braces and brackets are nested more than {MAX_DEPTH} deep here")
 
 
 class _Reader:
-    """A place in the text that moves from token to token."""
-
     def __init__(self, scanner: HclScanner) -> None:
         self._scanner = scanner
         self._word = scanner.next()
 
     def items(self, *, depth: int) -> tuple[HclItem, ...]:
-        """Everything up to a closing brace, or up to the end at depth 0."""
-        found: list[HclItem] = []
+        """Parse items up to a closing brace, or to the end of the file at depth 0."""
+        items: list[HclItem] = []
         lines: dict[tuple[HclTokenKind, str], int] = {}
         while not (self._ended or (depth and self._at("}"))):
             name = (self._word.kind, self._word.value)
@@ -48,10 +45,10 @@ class _Reader:
                 raise SyntaxProblem(item.line, message, hint="keep one of the two")
             if item.assigned:
                 lines[name] = item.line
-            found.append(item)
+            items.append(item)
             if self._at(","):
                 self._advance()
-        return tuple(found)
+        return tuple(items)
 
     def _item(self, depth: int) -> HclItem:
         line = self._word.line
@@ -78,13 +75,13 @@ class _Reader:
         return tuple(keys)
 
     def _value(self, depth: int) -> Value:
-        word = self._word
-        if word.kind in _LITERALS:
+        token = self._word
+        if token.kind in _LITERALS:
             self._advance()
-            return Literal(_LITERALS[word.kind], word.value, word.line)
-        if word.kind is HclTokenKind.NAME and word.value in _BOOLS:
+            return Literal(_LITERALS[token.kind], token.value, token.line)
+        if token.kind is HclTokenKind.NAME and token.value in _BOOLS:
             self._advance()
-            return Literal(LiteralKind.BOOL, word.value, word.line)
+            return Literal(LiteralKind.BOOL, token.value, token.line)
         if self._at("{"):
             return self._body(depth)
         if self._at("["):
@@ -136,7 +133,7 @@ class _Reader:
 
 
 def _shown(word: HclToken) -> str:
-    """The token for a message. Any word may be a secret whose quotation marks are missing, and is not shown."""
+    """Describe a token without quoting its value, because even a bare word may be a secret."""
     match word.kind:
         case HclTokenKind.TEXT | HclTokenKind.HEREDOC:
             return "a text"

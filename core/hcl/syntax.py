@@ -1,4 +1,4 @@
-"""The shape of a configuration file: its text, and items with keys and values, each with its line."""
+"""Syntax tree and text decoding for configuration files."""
 
 from __future__ import annotations
 
@@ -9,8 +9,6 @@ from msgspec import Struct
 
 
 class LiteralKind(StrEnum):
-    """What a literal is written as."""
-
     TEXT = "text"
     NUMBER = "whole number"
     FLOAT = "number"
@@ -18,7 +16,7 @@ class LiteralKind(StrEnum):
 
 
 class Literal(Struct, frozen=True):
-    """A text, whose value is known, or a number or truth value as it is written."""
+    """A decoded string, or the source text of a number or boolean."""
 
     kind: LiteralKind
     value: str
@@ -26,14 +24,12 @@ class Literal(Struct, frozen=True):
 
 
 class HclList(Struct, frozen=True):
-    """A list."""
-
     elements: tuple[Value, ...]
     line: int
 
 
 class HclBody(Struct, frozen=True):
-    """What stands between braces, in order; names may repeat."""
+    """The items between a pair of braces, in order. Names may repeat."""
 
     items: tuple[HclItem, ...]
     line: int
@@ -50,7 +46,7 @@ class HclItem(Struct, frozen=True):
     value: Value
     line: int
     assigned: bool
-    """Whether it is written with an equals sign; never in JSON, which has no other way."""
+    """Whether the item uses `=`. Always false for JSON, which does not distinguish arguments from blocks."""
 
     @property
     def name(self) -> str:
@@ -59,12 +55,11 @@ class HclItem(Struct, frozen=True):
 
     @property
     def labels(self) -> tuple[str, ...]:
-        """The labels of the block."""
         return self.keys[1:]
 
 
 class SyntaxProblem(Exception):  # noqa: N818
-    """The text cannot be read at this line."""
+    """A syntax error with a line number and an optional hint."""
 
     def __init__(self, line: int, message: str, *, hint: str = "") -> None:
         super().__init__(message)
@@ -74,7 +69,7 @@ class SyntaxProblem(Exception):  # noqa: N818
 
 
 def decoded(data: bytes) -> str:
-    """The text of a file, which is UTF-8 without a byte order mark. Raises SyntaxProblem."""
+    """Decode UTF-8 without a byte order mark. Raises SyntaxProblem for anything else."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
         raise SyntaxProblem(1, "it is UTF-16, and only UTF-8 can be read", hint="save it as UTF-8")
     if data.startswith(b"\xef\xbb\xbf"):

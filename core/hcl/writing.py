@@ -1,4 +1,4 @@
-"""Writes blocks in the form that `terraform fmt` gives them, and puts them at the end of a file."""
+"""Formats blocks in `terraform fmt` style and appends them to files."""
 
 from __future__ import annotations
 
@@ -6,26 +6,25 @@ from collections.abc import Iterable, Sequence
 from typing import Final, TypeAlias
 
 NamedValue: TypeAlias = tuple[str, str | bool | int | Sequence[str]]
-"""A name and its value: a text, a truth value, a whole number or a list of texts."""
 
 _WIDTH: Final = 100
-"""Characters of a line from which on a list has a line for each element."""
+"""Lists that reach this width are written one element per line."""
 _FOUR_DIGITS: Final = 0x10000
 
 
 def escaped(value: str) -> str:
-    """The characters of a text as they stand between quotation marks, its `${` and `%{` not yet considered."""
+    """Escape a string's characters, except for the template sequences `${` and `%{`."""
     return "".join(map(_escaped_character, value))
 
 
 def quoted(value: str) -> str:
-    """The text in quotation marks, without sequences that the older and the newer HCL read differently."""
+    """Quote a string, avoiding sequences that HCL 1 and HCL 2 interpret differently."""
     text = escaped(value).replace("${", r"\u0024{").replace("%{", r"\u0025{")
     return f'"{text}"'
 
 
 def block_text(name: str, label: str, settings: Iterable[NamedValue]) -> str:
-    """A block, its last line end included; an empty label is none."""
+    """Format a block with a trailing newline. An empty label is omitted."""
     lines = [f"{name} {quoted(label)} {{" if label else f"{name} {{"]
     aligned: list[tuple[str, str]] = []
     for key, value in settings:
@@ -40,23 +39,23 @@ def block_text(name: str, label: str, settings: Iterable[NamedValue]) -> str:
         else:
             lines += _aligned(aligned)
             aligned = []
-            lines += [f"  {key} = [", *(f"    {quoted(each)}," for each in value), "  ]"]
+            lines += [f"  {key} = [", *(f"    {quoted(element)}," for element in value), "  ]"]
     return "\n".join([*lines, *_aligned(aligned), "}", ""])
 
 
 def appended(data: bytes, text: str) -> bytes:
-    """The file with a blank line and a text at its end, in the line ends that most of its lines have."""
+    """Append `text` after a blank line, using the file's dominant line ending."""
     crlf = data.count(b"\r\n")
     line_end = b"\r\n" if 2 * crlf > data.count(b"\n") else b"\n"
-    between = b""
+    separator = b""
     if data:
-        between += b"" if data.endswith(b"\n") else line_end
-        between += b"" if data.endswith((b"\n\n", b"\n\r\n")) else line_end
-    return data + between + text.encode("utf-8", "replace").replace(b"\n", line_end)
+        separator += b"" if data.endswith(b"\n") else line_end
+        separator += b"" if data.endswith((b"\n\n", b"\n\r\n")) else line_end
+    return data + separator + text.encode("utf-8", "replace").replace(b"\n", line_end)
 
 
 def _fits(key: str, values: Sequence[str]) -> bool:
-    return len(values) < 2 or len(key) + sum(len(each) + len('"", ') for each in values) < _WIDTH
+    return len(values) < 2 or len(key) + sum(len(value) + len('"", ') for value in values) < _WIDTH
 
 
 def _aligned(settings: Iterable[tuple[str, str]]) -> list[str]:

@@ -1,1 +1,1 @@
-"""The dependency lock file: read with positions, edit in place, render canonically, save atomically."""
+"""Parsing, in-place editing, canonical rendering and atomic saving of dependency lock files."""

@@ -1,4 +1,4 @@
-"""Judges what a lock file says by the clients' rules: what they refuse, in their words and with their lines."""
+"""Validates lock file blocks, with the same error summaries and line numbers as Terraform and OpenTofu."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from lockwarden.core.values.versions import Version
 RESOLVE: Final = Hint(
     "“lockwarden resolve” shows what each side locks, and writes what is confirmed of it", Action.RESOLVE_CONFLICT
 )
-"""What helps with a file in which two sides stand."""
+"""The hint for merge conflicts and duplicate provider blocks."""
 _PROVIDER_ARGUMENTS: Final = ("version", "constraints", "hashes")
 _MISSING_LABELS: Final = {
     "provider": LockFileSummary.MISSING_SOURCE_ADDR_FOR_PROVIDER,
@@ -32,21 +32,20 @@ _EXTRANEOUS_LABELS: Final = {
 }
 _TWICE: Final = 2
 _NAMED: Final = 8
-"""Lines that are named of the blocks of one provider."""
 _ADDRESS: Final = LockFileSummary.INVALID_PROVIDER_SOURCE_ADDRESS
 
 
 class CheckedBlocks(Struct, frozen=True):
-    """What the blocks of a file lock, in its order; incomplete when there are errors among the complaints."""
+    """The locked providers in file order. Incomplete if any errors were reported."""
 
     first: tuple[LockedProvider, ...]
-    """One of each provider."""
+    """The first block of each provider."""
     repeated: tuple[LockedProvider, ...]
-    """Those whose provider has a block before, which every client refuses."""
+    """Duplicate blocks, which Terraform and OpenTofu reject."""
 
 
 def checked_providers(body: BodyNode, diagnostics: LockFileDiagnostics, *, client: Client) -> CheckedBlocks:
-    """The entries of a file by the rules of one client; what that refuses is among the complaints."""
+    """Extract the providers, adding a diagnostic for anything that `client` rejects."""
     checker = _Checker(diagnostics, client)
     with suppress(TooManyErrors):
         checker.check(body)
@@ -54,7 +53,7 @@ def checked_providers(body: BodyNode, diagnostics: LockFileDiagnostics, *, clien
 
 
 class _Checker:
-    """Goes through the blocks of a file and remembers which providers it has seen where."""
+    """Validates blocks and tracks duplicate providers."""
 
     def __init__(self, diagnostics: LockFileDiagnostics, client: Client) -> None:
         self._diagnostics = diagnostics
@@ -62,7 +61,6 @@ class _Checker:
         self._client = client
         self._blocks: tuple[BlockNode, ...] = ()
         self._seen: dict[ProviderAddress, int] = {}
-        """How many blocks each provider had so far."""
         self.providers: list[LockedProvider] = []
         self.repeated: list[LockedProvider] = []
 
@@ -80,7 +78,7 @@ class _Checker:
                     self._warn_of_module(item)
 
     def _is_well_formed(self, block: BlockNode) -> bool:
-        """Whether it is of a known type and has exactly one label."""
+        """Check that a block has a known type and exactly one label."""
         if block.type not in _MISSING_LABELS:
             self._unsupported_block(block)
         elif not block.labels:
@@ -114,16 +112,16 @@ class _Checker:
             return
         line = self._diagnostics.lines.line_of(block.start)
         provider = self._entry(block, address, line)
-        seen = self._seen[address] = self._seen.get(address, 0) + 1
-        (self.providers if seen == 1 else self.repeated).append(provider)
-        if seen == _TWICE:
+        count = self._seen[address] = self._seen.get(address, 0) + 1
+        (self.providers if count == 1 else self.repeated).append(provider)
+        if count == _TWICE:
             self._duplicate(address, block)
 
     def _duplicate(self, address: ProviderAddress, second: BlockNode) -> None:
-        """One complaint of all blocks of a provider, at the second; clients complain of each but the first."""
-        alike = (block for block in self._blocks if block.type == "provider")
-        places = (node.start for node in alike if [label.value for label in node.labels] == [str(address)])
-        lines = [str(self._diagnostics.lines.line_of(place)) for place in places]
+        """Report all blocks of a provider once, at the second block. Terraform reports each duplicate separately."""
+        provider_blocks = (block for block in self._blocks if block.type == "provider")
+        offsets = (node.start for node in provider_blocks if [label.value for label in node.labels] == [str(address)])
+        lines = [str(self._diagnostics.lines.line_of(offset)) for offset in offsets]
         times = "twice" if len(lines) == _TWICE else f"{len(lines)} times"
         last = lines[-1] if len(lines) <= _NAMED else f"{len(lines) - _NAMED + 1} more"
         self._error(
@@ -156,11 +154,11 @@ class _Checker:
         return None
 
     def _is_builtin(self, address: ProviderAddress) -> bool:
-        """Terraform knows only its own host for what is built in."""
+        """Check for a built-in provider. Terraform recognises these only under terraform.io."""
         return address.builtin and (self._client is Client.OPENTOFU or address.hostname.ascii == "terraform.io")
 
     def _entry(self, block: BlockNode, address: ProviderAddress, line: int) -> LockedProvider:
-        # Of an argument that is set twice, which is a mistake noted elsewhere, the first counts.
+        # The first of duplicate arguments wins. The parser has already reported the duplicate.
         values = {attribute.name: attribute.value for attribute in reversed(block.body.attributes)}
         for attribute in block.body.attributes:
             if attribute.name not in _PROVIDER_ARGUMENTS:
@@ -171,12 +169,12 @@ class _Checker:
             message = f"the entry for {address} has no version"
             self._error(block.open, LockFileSummary.MISSING_REQUIRED_ARGUMENT, message, hint='add version = "…"')
         version, constraints, hashes = (values.get(name) for name in _PROVIDER_ARGUMENTS)
-        noted = self._diagnostics
+        diagnostics = self._diagnostics
         return LockedProvider(
             address=address,
-            version=read_version(address, version, noted) if version else Version(0, 0, 0),
-            constraints=read_constraints(address, constraints, noted) if constraints else "",
-            hashes=read_hashes(hashes, noted) if hashes else (),
+            version=read_version(address, version, diagnostics) if version else Version(0, 0, 0),
+            constraints=read_constraints(address, constraints, diagnostics) if constraints else "",
+            hashes=read_hashes(hashes, diagnostics) if hashes else (),
             line=line,
         )
 

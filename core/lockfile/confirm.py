@@ -1,9 +1,8 @@
-"""A second opinion: another reader must find the same blocks, arguments and values in a lock file as our own reader.
+"""Cross-checks the lock file parser against an independent parser.
 
-Our reader knows positions and refuses what the clients refuse. A file in exactly the form that the clients write is
-read once more by a rule for that form alone; any other by python-hcl2, which knows the language. Content that the two
-read differently is never trusted. For python-hcl2, which takes more than a second for a megabyte, a large file is
-shortened first by what cannot be read in two ways.
+A file in the exact format that `init` writes is re-read with regular expressions, and any other file with python-hcl2.
+If the parsers disagree on a block, argument or value, the file is rejected. python-hcl2 needs over a second per
+megabyte, so unambiguous repetition is removed from large files first.
 """
 
 from __future__ import annotations
@@ -21,13 +20,13 @@ from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.severity import Severity
 
 FULL_SIZE: Final = 256 * 1024
-"""Characters up to which a file is confirmed as it is; some hundred providers have that many."""
+"""Files up to this many characters (a few hundred providers) are cross-checked without shortening."""
 MAX_SIZE: Final = 4 * 1024 * 1024
-"""Characters that may be left to confirm of a larger file."""
+"""Maximum number of characters after shortening."""
 MAX_WORDS: Final = 250_000
-"""Tokens that may be left to confirm, which take a few seconds. 5,000 providers of 30 hashes have 150,000."""
+"""Maximum tokens after shortening, which takes a few seconds. 5,000 providers with 30 hashes have 150,000."""
 MAX_MODULE_SIZE: Final = 16 * 1024
-"""Characters of the `module` blocks, which no client writes and which may hold any expression."""
+"""Maximum characters in `module` blocks, which `init` never writes and which may contain any expression."""
 
 _BYTE_ORDER_MARK: Final = "\ufeff"
 _HASH_LINE: Final = r'[ \t]*"[A-Za-z0-9+/=:]{1,128}",[ \t]*\r?\n'
@@ -39,9 +38,7 @@ _ESCAPED: Final = re.compile(r"(\$\$|%%)\{")
 
 
 PlainShape: TypeAlias = "tuple[str | PlainShape, ...]"
-"""Nested tuples, without white space: the name of an argument and its value, or the values of its list; the type, the
-labels and the content of a block.
-"""
+"""A parser-independent item without whitespace: (name, value) or (block type, labels, items)."""
 _STRING: Final = r'"[A-Za-z0-9+/=:._,<>!~ -]{1,1000}"'
 _HASH: Final = r'    ("[A-Za-z0-9+/=:]{1,128}"),\n'
 _HEADER: Final = re.compile(r"(?:#[ -~]{0,1000}\n)*+")
@@ -56,32 +53,32 @@ _HASHES: Final = re.compile(_HASH)
 
 
 def disagreement(text: str, tree: SyntaxTree, second_reader: SecondReader) -> Diagnostic | None:
-    """What a second reader reads differently in a text that our reader finds free of mistakes, or None."""
-    plain = plain_reading(text)
-    if plain is not None:
-        return _compared(text, text, tree, tree, plain)
-    bare = without_comments(text, tree.comments)
-    variants = [text, bare]
+    """Return a diagnostic unless a second parser agrees with `tree`, which must be free of errors."""
+    canonical = plain_reading(text)
+    if canonical is not None:
+        return _compared(text, text, tree, tree, canonical)
+    stripped = without_comments(text, tree.comments)
+    variants = [text, stripped]
     if len(text) > FULL_SIZE:
-        bare = _shortened(bare)
-        variants = [bare]
-    bare_tree = tree if bare is text else read_tree(bare)
-    if len(bare) > MAX_SIZE or bare_tree.words > MAX_WORDS:
+        stripped = _shortened(stripped)
+        variants = [stripped]
+    stripped_tree = tree if stripped is text else read_tree(stripped)
+    if len(stripped) > MAX_SIZE or stripped_tree.words > MAX_WORDS:
         return _diagnostic(1, "too much of it is not in the form that the clients write")
     modules = [block for block in tree.body.blocks if block.type == "module"]
     if sum(block.close - block.start for block in modules) > MAX_MODULE_SIZE:
         line = Lines.of(text).line_of(modules[0].start)
         return _diagnostic(line, f"its module blocks have more than {MAX_MODULE_SIZE} characters")
-    theirs = _their_reading(variants, second_reader)
-    if theirs is None:
+    reference = _their_reading(variants, second_reader)
+    if reference is None:
         return _diagnostic(1, "python-hcl2, which confirms what Lockwarden reads, cannot read it")
-    return _compared(text, bare, tree, bare_tree, theirs)
+    return _compared(text, stripped, tree, stripped_tree, reference)
 
 
 def _compared(
     text: str, bare: str, tree: SyntaxTree, bare_tree: SyntaxTree, theirs: list[PlainShape]
 ) -> Diagnostic | None:
-    """The first difference between `bare_tree`, our reading of `bare`, and theirs; `tree` has its place in `text`."""
+    """Report the first difference between `stripped_tree` and `reference`, at its line in the original text."""
     index = _first_difference([_our_shape(bare, item) for item in bare_tree.body.items], theirs)
     if index is None:
         return None
@@ -91,35 +88,33 @@ def _compared(
 
 
 def _their_reading(variants: list[str], second_reader: SecondReader) -> list[PlainShape] | None:
-    """The first variant that python-hcl2 can read; it knows fewer places for comments than HCL does."""
+    """Parse the first variant that python-hcl2 accepts. It allows comments in fewer positions than HCL does."""
     from lark.exceptions import LarkError
 
     for variant in variants:
         try:
-            found = second_reader.tree(_with_plain_escapes(variant).removeprefix(_BYTE_ORDER_MARK))
+            tree = second_reader.tree(_with_plain_escapes(variant).removeprefix(_BYTE_ORDER_MARK))
         except (LarkError, RecursionError):
             continue
-        return _their_items(found.children[0])
+        return _their_items(tree.children[0])
     return None
 
 
 def _first_difference(ours: list[PlainShape], theirs: list[PlainShape]) -> int | None:
-    """The number of the first block or argument that the two read differently."""
     pairs = zip_longest(ours, theirs)
-    return next((index for index, (one, other) in enumerate(pairs) if one != other), None)
+    return next((index for index, (left, right) in enumerate(pairs) if left != right), None)
 
 
 def _shortened(text: str) -> str:
-    """The text with less of the same.
+    """Remove blank lines and all but the first two of consecutive plain hash lines.
 
-    The third and every further line in a row that holds one plain hash and a comma leaves both readers in the state
-    in which the second one left them, so that nothing behind it can be read differently. Blank lines mean nothing.
+    Further hash lines leave both parsers in the same state as the second, so they cannot affect how the rest is parsed.
     """
     return _BLANK_LINES.sub(r"\1", _HASH_LINES.sub(r"\1", text))
 
 
 def without_comments(text: str, comments: tuple[tuple[int, int], ...]) -> str:
-    """The text without its comments; line ends stay."""
+    """Replace each comment with a space, keeping the line ending after it."""
     if not comments:
         return text
     pieces: list[str] = []
@@ -131,7 +126,7 @@ def without_comments(text: str, comments: tuple[tuple[int, int], ...]) -> str:
 
 
 def _with_plain_escapes(text: str) -> str:
-    """The text with other characters for `$${` and `%%{`, behind which python-hcl2 reads on to the next brace."""
+    """Mask `$${` and `%%{`, after which python-hcl2 wrongly reads on to the next brace."""
     return _ESCAPED.sub(r"\1_", text)
 
 
@@ -153,7 +148,6 @@ def _their_items(body: Any) -> list[PlainShape]:
 
 
 def _their_shape(item: Any) -> PlainShape:
-    """The shape of one node of python-hcl2's tree."""
     parts = [child for child in item.children if getattr(child, "data", "") != "new_line_or_comment"]
     if item.data == "attribute":
         return (_their_words(parts[0]), _their_value(parts[-1]))
@@ -170,16 +164,16 @@ def _their_value(node: Any) -> str | PlainShape:
 
 
 def _their_words(node: Any) -> str:
-    """All words below a node of python-hcl2's tree, which may be deeper than Python's own stack."""
-    words: list[str] = []
+    """Join the tokens under a node. Iterates because the tree may be deeper than Python's recursion limit."""
+    tokens: list[str] = []
     pending = [node]
     while pending:
         current = pending.pop()
         if hasattr(current, "children"):
             pending += reversed(current.children)
         elif current is not None and current.type != "NL_OR_COMMENT":
-            words.append(str(current))
-    return _words("".join(words))
+            tokens.append(str(current))
+    return _words("".join(tokens))
 
 
 def _words(source: str) -> str:
@@ -197,12 +191,12 @@ def _diagnostic(line: int, reason: str) -> Diagnostic:
 
 
 def plain_reading(text: str) -> list[PlainShape] | None:
-    """The blocks of a text in the clients' own form, or None for any other text."""
+    """Parse text in the exact format that `init` writes. Returns None for any other text."""
     header = _HEADER.match(text)
-    at = 0 if header is None else header.end()
+    offset = 0 if header is None else header.end()
     blocks: list[PlainShape] = []
-    while at < len(text):
-        block = _BLOCK.match(text, at)
+    while offset < len(text):
+        block = _BLOCK.match(text, offset)
         if block is None:
             return None
         label, version, constraints, hashes, _ = block.groups()
@@ -212,7 +206,7 @@ def plain_reading(text: str) -> list[PlainShape] | None:
         if hashes is not None:
             items.append(("hashes", tuple(_HASHES.findall(hashes))))
         blocks.append(("provider", (label,), tuple(items)))
-        at = block.end()
+        offset = block.end()
     return blocks
 
 

@@ -1,8 +1,8 @@
-"""Takes a text with merge conflict markers apart into what both sides have. Nothing is read as HCL here.
+"""Splits text with Git conflict markers into its two sides, without parsing HCL.
 
-Git's rule: a marker stands at the beginning of a line and is repeated at least seven times, all of one conflict as
-often; the parts of older merges, which only a base holds, have longer ones. Which part is the base tells its place
-between its marker and the row of equals signs alone, never what a marker says of itself.
+A marker is a run of at least seven characters at the start of a line, and all markers of a conflict have the same
+length. The base section may contain longer markers from earlier merges. Sections are identified by position, never by
+label.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ _OURS, _BASE, _THEIRS, _END = "<", "|", "=", ">"
 
 
 class BrokenMarkersError(Exception):
-    """The markers do not fit together, so that nobody can tell which line is whose."""
+    """The conflict markers are malformed, so lines cannot be assigned to a side."""
 
     def __init__(self, line: int, reason: str) -> None:
         super().__init__(reason)
@@ -26,30 +26,30 @@ class BrokenMarkersError(Exception):
 
 
 class Hunk(Struct, frozen=True, kw_only=True):
-    """One conflict: the lines of its first and its last marker, and what these call the sides."""
+    """A conflict: the line numbers of its outer markers and their labels."""
 
     first: int
     last: int
     ours: str
     theirs: str
     has_base: bool = False
-    """Whether it shows what both sides come from, as the styles diff3 and zdiff3 do."""
+    """Whether the conflict includes the merge base, as in the diff3 and zdiff3 styles."""
 
 
 class SideText(Struct, frozen=True, kw_only=True):
-    """The whole file as one side has it."""
+    """One side's version of the whole file."""
 
     text: str
     lines: tuple[int, ...]
-    """For each line of `text` the line of the file that it is."""
+    """The line number in the conflicted file of each line in `text`."""
 
     def place(self, line: int) -> int:
-        """The line of the file that a line of the text is; behind the last one, the last of the file."""
+        """Map a line of `text` to the conflicted file, clamping to the last line."""
         return self.lines[min(line, len(self.lines)) - 1] if self.lines else 1
 
 
 class SplitText(Struct, frozen=True, kw_only=True):
-    """Both sides of a text in conflict, without the base."""
+    """Both sides of a conflicted file, without the base."""
 
     ours: SideText
     theirs: SideText
@@ -59,10 +59,9 @@ class SplitText(Struct, frozen=True, kw_only=True):
 
 
 def split(text: str) -> SplitText | None:
-    """Both sides of a text; None where no marker opens or ends a conflict.
+    """Return both sides of the text, or None if it has no conflict.
 
-    Raises BrokenMarkersError for markers that are torn, nested or out of order: a part of the file could then be given
-    to the wrong side, or to none.
+    Raises BrokenMarkersError for incomplete, nested or misordered markers, which could misattribute or lose lines.
     """
     splitter = _Splitter()
     for number, line in enumerate(_lines(text), 1):
@@ -71,17 +70,17 @@ def split(text: str) -> SplitText | None:
 
 
 def _lines(text: str) -> list[str]:
-    pieces = text.split("\n")
-    last = pieces.pop()
-    return [*(f"{piece}\n" for piece in pieces), *([last] if last else [])]
+    lines = text.split("\n")
+    last = lines.pop()
+    return [*(f"{line}\n" for line in lines), *([last] if last else [])]
 
 
 class _Splitter:
-    """Goes through the lines and knows whose part it is in."""
+    """A state machine that assigns each line to a side."""
 
     def __init__(self) -> None:
         self._part = ""
-        """The marker that the part began with; empty outside of any conflict."""
+        """The marker character that opened the current section. Empty outside a conflict."""
         self._size = 0
         self._first = 0
         self._ours_label = ""
@@ -92,28 +91,28 @@ class _Splitter:
         self._markers: set[int] = set()
 
     def take(self, number: int, line: str) -> None:
-        """One line more. Raises BrokenMarkersError."""
-        found = _MARKER.match(line)
-        if found is None or not self._counts(found["run"]):
+        """Process the next line. Raises BrokenMarkersError."""
+        match = _MARKER.match(line)
+        if match is None or not self._counts(match["run"]):
             self._keep(number, line)
             return
-        sign, size, label = found["run"][0], len(found["run"]), found["label"] or ""
+        marker, size, label = match["run"][0], len(match["run"]), match["label"] or ""
         self._markers.add(number)
         if not self._part:
-            self._open(number, sign, size, label)
+            self._open(number, marker, size, label)
         elif size != self._size:
             raise BrokenMarkersError(
                 number, "this marker is of another length than the one that its conflict began with"
             )
-        elif sign == _OURS:
+        elif marker == _OURS:
             raise BrokenMarkersError(number, "a conflict begins here within another one")
-        elif sign == _END:
+        elif marker == _END:
             self._close(number, label)
         else:
-            self._go_on(number, sign)
+            self._go_on(number, marker)
 
     def _counts(self, run: str) -> bool:
-        """Whether it is a marker where it stands: rows of other lengths in a base are of merges before."""
+        """Check for a marker. In a base section, runs of another length belong to earlier merges."""
         if not self._part:
             return run[0] in {_OURS, _END}
         return self._part != _BASE or len(run) == self._size
@@ -146,7 +145,7 @@ class _Splitter:
         self._part = ""
 
     def result(self) -> SplitText | None:
-        """What was found. Raises BrokenMarkersError for a conflict that does not end."""
+        """Return both sides. Raises BrokenMarkersError for an unterminated conflict."""
         if self._part:
             raise BrokenMarkersError(self._first, "a conflict begins here and never ends")
         if not self._hunks:

@@ -1,7 +1,6 @@
-"""A lock file in which several sides stand: what each of them locks.
+"""Parses a conflicted lock file into one lock file per side.
 
-The sides of a merge are whole lock files, which its markers were taken out of. A provider with several blocks has one
-side for each of them. No side is the base: what both come from locks nothing here.
+Sides come from conflict markers, the Git index or duplicate provider blocks. The merge base is never a side.
 """
 
 from __future__ import annotations
@@ -32,80 +31,78 @@ from lockwarden.core.values.severity import Severity
 OURS: Final = "ours"
 THEIRS: Final = "theirs"
 _COMMENT: Final = "/*"
-"""How a comment begins that can go over several lines."""
 _MOST_BLOCKS: Final = 16
-"""Blocks of one provider that are taken for sides; a merge leaves two."""
+"""Maximum blocks per provider. A merge produces two."""
 
 
 class ConflictKind(LabelledEnum):
-    """How several sides came into one file."""
+    """Where the sides of a conflict come from."""
 
     MARKERS = "conflict markers", "conflict markers"
     STAGES = "unmerged in git's index", "unmerged in git's index"
-    """The markers of the file are broken, and git still has both sides."""
+    """The conflict markers are malformed, but the Git index has both sides."""
     REPEATED = "several blocks of one provider", "several blocks of one provider"
 
 
 class ConflictSide(Struct, frozen=True, kw_only=True):
-    """One side."""
-
     name: str
-    """Ours: `ours`, `theirs`, `block-2` and so on."""
+    """Lockwarden's name for the side, such as `ours`, `theirs` or `block-2`."""
     label: str
-    """What the merge calls it; empty where nothing does."""
+    """The label on the conflict marker, if any."""
     layer: int = 1
-    """1 for a whole file, 2 for the second blocks of providers that it has again, and so on."""
+    """1 for the first block of each provider, 2 for the second blocks, and so on."""
     lock_file: LockFile
-    """Its lines are those of the file as it lies on disk, where the side stands there."""
+    """Line numbers refer to the file on disk, if the side was read from it."""
 
 
 class ConflictedLockFile(Struct, frozen=True, kw_only=True):
-    """A lock file with the sides that stand in it."""
+    """A lock file as it is on disk, with its conflicting sides."""
 
     path: str
     data: bytes
-    """As it lies on disk."""
     kind: ConflictKind
     sides: tuple[ConflictSide, ...]
     """At least two."""
     hunks: tuple[Hunk, ...]
     main: str
-    """The text that the resolved file keeps everything from that no side locks differently."""
+    """The text from which the resolved file takes everything that is not in conflict."""
     client: Client
-    """Who keeps the file."""
+    """The tool that maintains the file."""
 
     @property
     def is_unfinished(self) -> bool:
-        """Whether the file waits to be merged, so that what lies around it may be one side's word."""
+        """Whether a merge is in progress, so neighbouring files may come from either side."""
         return self.kind is not ConflictKind.REPEATED
 
 
 def conflicted(
     data: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None
 ) -> ConflictedLockFile | None:
-    """What stands in a lock file, or None for one in which only one side does.
+    """Parse the sides of a conflicted lock file, or return None if there is no conflict.
 
-    Raises BrokenMarkersError where markers do not fit together, LockFileInvalidError as `parse` does, also for a side.
+    Raises BrokenMarkersError for malformed markers, and LockFileInvalidError if the file or a side is invalid.
     """
     refuse_oversize(data, path)
     text = decode(data)
-    # What can be read as it is has no markers but in comments.
-    if (found := None if is_readable(text) else split(text)) is None:
+    # If the file parses, any markers are inside comments.
+    if (split_text := None if is_readable(text) else split(text)) is None:
         return _repeated(text, data, path, second_reader, client)
-    by = client or named_client(found.ours.text) or named_client(found.theirs.text) or Client.OPENTOFU
-    labels = (found.hunks[0].ours, found.hunks[0].theirs)
+    effective_client = (
+        client or named_client(split_text.ours.text) or named_client(split_text.theirs.text) or Client.OPENTOFU
+    )
+    labels = (split_text.hunks[0].ours, split_text.hunks[0].theirs)
     sides: list[ConflictSide] = []
-    for name, label, side in zip((OURS, THEIRS), labels, (found.ours, found.theirs), strict=True):
-        _refuse_marked_comments(side, found)
-        sides += _sides_of(side, name, label, path=path, second_reader=second_reader, client=by)
+    for name, label, side in zip((OURS, THEIRS), labels, (split_text.ours, split_text.theirs), strict=True):
+        _refuse_marked_comments(side, split_text)
+        sides += _sides_of(side, name, label, path=path, second_reader=second_reader, client=effective_client)
     return ConflictedLockFile(
         path=path,
         data=data,
         kind=ConflictKind.MARKERS,
         sides=tuple(sides),
-        hunks=found.hunks,
-        main=found.ours.text,
-        client=by,
+        hunks=split_text.hunks,
+        main=split_text.ours.text,
+        client=effective_client,
     )
 
 
@@ -118,16 +115,18 @@ def of_stages(
     second_reader: SecondReader,
     client: Client | None = None,
 ) -> ConflictedLockFile:
-    """The same of what git's index has of both sides, whatever the file on disk, whose bytes are `data`, says.
+    """Build a conflict from the Git index stages, without parsing the working tree content in `data`.
 
-    Raises LockFileInvalidError for a side that no client would read.
+    Raises LockFileInvalidError if a side is invalid.
     """
     texts = {OURS: decode(ours), THEIRS: decode(theirs)}
-    by = client or named_client(texts[OURS]) or named_client(texts[THEIRS]) or Client.OPENTOFU
+    effective_client = client or named_client(texts[OURS]) or named_client(texts[THEIRS]) or Client.OPENTOFU
     sides: list[ConflictSide] = []
     for name, text in texts.items():
-        whole = SideText(text=text, lines=tuple(range(1, text.count("\n") + 2)))
-        sides += _sides_of(whole, name, f"as git's index has {name}", path=path, second_reader=second_reader, client=by)
+        side = SideText(text=text, lines=tuple(range(1, text.count("\n") + 2)))
+        sides += _sides_of(
+            side, name, f"as git's index has {name}", path=path, second_reader=second_reader, client=effective_client
+        )
     return ConflictedLockFile(
         path=path,
         data=data,
@@ -135,18 +134,17 @@ def of_stages(
         sides=tuple(sides),
         hunks=(),
         main=texts[OURS],
-        client=by,
+        client=effective_client,
     )
 
 
 def with_stages(
     conflict: ConflictedLockFile, ours: bytes, theirs: bytes, *, second_reader: SecondReader
 ) -> ConflictedLockFile:
-    """The same with what git's index has of the sides, for the providers of which they do not say the same.
+    """Replace conflicting providers with their entries from the Git index.
 
-    Git merges lines: the version of one side and the hashes of the other may stand in what is left of one. Only the
-    index knows what each side was. What somebody has changed since by hand is left as it is, and so is everything where
-    the index has what no client would read.
+    Git merges by line, so a side may combine one branch's version with the other's hashes. Only the index has the
+    originals. Manually edited entries are preserved, and nothing changes if a stage is invalid.
     """
     try:
         stages = of_stages(
@@ -165,9 +163,11 @@ def with_stages(
         others = [
             _by_address(conflict_side.lock_file) for conflict_side in conflict.sides if conflict_side.name != side.name
         ]
-        own = staged.get(side.name, {})
+        staged_providers = staged.get(side.name, {})
         providers = tuple(
-            _as_staged(entry, own.get(entry.address), [each.get(entry.address) for each in staged.values()])
+            _as_staged(
+                entry, staged_providers.get(entry.address), [stage.get(entry.address) for stage in staged.values()]
+            )
             if any(_differs(entry, other.get(entry.address)) for other in others)
             else entry
             for entry in side.lock_file.providers
@@ -187,9 +187,9 @@ def _differs(entry: LockedProvider, other: LockedProvider | None) -> bool:
 def _as_staged(
     entry: LockedProvider, staged: LockedProvider | None, both: Iterable[LockedProvider | None]
 ) -> LockedProvider:
-    """The entry of a stage, with the lines of the file on disk as far as the same stands there."""
-    known = frozenset(hash_ for provider in both if provider is not None for hash_ in provider.hash_set)
-    if staged is None or not entry.hash_set <= known:
+    """Return the staged entry with line numbers from the file on disk, unless hashes were added manually."""
+    staged_hashes = frozenset(hash_ for provider in both if provider is not None for hash_ in provider.hash_set)
+    if staged is None or not entry.hash_set <= staged_hashes:
         return entry
     lines = {hash_.hash: hash_.line for hash_ in entry.hashes}
     hashes = tuple(replace(hash_, line=lines.get(hash_.hash, entry.line)) for hash_ in staged.hashes)
@@ -197,7 +197,7 @@ def _as_staged(
 
 
 def broken_markers(error: BrokenMarkersError, path: str) -> LockFileInvalidError:
-    """The error for a file whose markers do not fit together and of which git's index has no sides."""
+    """Build the error for malformed conflict markers when the Git index has no stages to fall back on."""
     diagnostic = Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.UNRESOLVED_MERGE_CONFLICT,
@@ -211,46 +211,46 @@ def broken_markers(error: BrokenMarkersError, path: str) -> LockFileInvalidError
 def _repeated(
     text: str, data: bytes, path: str, second_reader: SecondReader, client: Client | None
 ) -> ConflictedLockFile | None:
-    by = client or named_client(text) or Client.OPENTOFU
-    lock_file, repeated = parse_repeated(data, path=path, second_reader=second_reader, client=by)
+    effective_client = client or named_client(text) or Client.OPENTOFU
+    lock_file, repeated = parse_repeated(data, path=path, second_reader=second_reader, client=effective_client)
     if not repeated:
         return None
     sides = tuple(
-        ConflictSide(name=f"block-{number}", label="", lock_file=each, layer=number)
-        for number, each in enumerate(_layers(lock_file, repeated), 1)
+        ConflictSide(name=f"block-{number}", label="", lock_file=layer, layer=number)
+        for number, layer in enumerate(_layers(lock_file, repeated), 1)
     )
     return ConflictedLockFile(
-        path=path, data=data, kind=ConflictKind.REPEATED, sides=sides, hunks=(), main=text, client=by
+        path=path, data=data, kind=ConflictKind.REPEATED, sides=sides, hunks=(), main=text, client=effective_client
     )
 
 
 def _sides_of(
     side: SideText, name: str, label: str, *, path: str, second_reader: SecondReader, client: Client
 ) -> Iterator[ConflictSide]:
-    """The side, and one more for each time that it has a provider again."""
+    """Yield a side, then an extra side for each layer of duplicate provider blocks."""
     try:
         lock_file, repeated = parse_repeated(encode(side.text), path=path, second_reader=second_reader, client=client)
     except LockFileInvalidError as error:
-        told = tuple(
+        diagnostics = tuple(
             replace(diagnostic, line=side.place(diagnostic.line), message=f"{name}: {diagnostic.message}")
             for diagnostic in error.diagnostics
         )
-        raise LockFileInvalidError(path=path, diagnostics=told) from error
-    placed = replace(lock_file, providers=tuple(_placed(provider, side) for provider in lock_file.providers))
-    again = tuple(_placed(provider, side) for provider in repeated)
-    for number, each in enumerate(_layers(placed, again), 1):
-        named = name if number == 1 else f"{name}-{number}"
-        yield ConflictSide(name=named, label=label, lock_file=each, layer=number)
+        raise LockFileInvalidError(path=path, diagnostics=diagnostics) from error
+    remapped = replace(lock_file, providers=tuple(_placed(provider, side) for provider in lock_file.providers))
+    duplicates = tuple(_placed(provider, side) for provider in repeated)
+    for number, layer in enumerate(_layers(remapped, duplicates), 1):
+        side_name = name if number == 1 else f"{name}-{number}"
+        yield ConflictSide(name=side_name, label=label, lock_file=layer, layer=number)
 
 
 def _layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterator[LockFile]:
-    """A lock file of the first blocks of all providers, one of the second ones, and so on."""
+    """Yield a lock file with each provider's first block, then one with the second blocks, and so on."""
     yield first
-    seen = Counter(provider.address for provider in first.providers)
+    counts = Counter(provider.address for provider in first.providers)
     layers: dict[int, list[LockedProvider]] = {}
     for provider in repeated:
-        seen[provider.address] += 1
-        if seen[provider.address] > _MOST_BLOCKS:
+        counts[provider.address] += 1
+        if counts[provider.address] > _MOST_BLOCKS:
             diagnostic = Diagnostic(
                 severity=Severity.ERROR,
                 summary=LockFileSummary.DUPLICATE_PROVIDER_LOCK,
@@ -259,7 +259,7 @@ def _layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterator[Loc
                 hint="make the file anew with tofu init or terraform init",
             )
             raise LockFileInvalidError(path=first.path, diagnostics=(diagnostic,))
-        layers.setdefault(seen[provider.address], []).append(provider)
+        layers.setdefault(counts[provider.address], []).append(provider)
     for _, providers in sorted(layers.items()):
         yield replace(first, providers=tuple(providers))
 
@@ -270,12 +270,12 @@ def _placed(entry: LockedProvider, side: SideText) -> LockedProvider:
 
 
 def _refuse_marked_comments(side: SideText, found: SplitText) -> None:
-    """Raise BrokenMarkersError where markers stand within a comment: whether git wrote them, nobody can tell."""
+    """Raise BrokenMarkersError for a marker inside a comment, which may or may not have been written by Git."""
     if _COMMENT not in side.text:
         return
     lines, markers = Lines.of(side.text), sorted(found.markers)
     for start, end in read_tree(side.text).comments:
-        first, last = (side.place(lines.line_of(each)) for each in (start, end))
-        behind = bisect_right(markers, first)
-        if behind < len(markers) and markers[behind] < last:
-            raise BrokenMarkersError(markers[behind], "this one stands within a comment")
+        first, last = (side.place(lines.line_of(offset)) for offset in (start, end))
+        index = bisect_right(markers, first)
+        if index < len(markers) and markers[index] < last:
+            raise BrokenMarkersError(markers[index], "this one stands within a comment")

@@ -1,4 +1,4 @@
-"""Edits a lock file in place: what was decided changes, and every other byte stays."""
+"""Adds and removes hashes in a lock file, preserving every other byte."""
 
 from __future__ import annotations
 
@@ -25,33 +25,33 @@ from lockwarden.core.values.hashes import Hash
 
 
 class HashChange(Struct, frozen=True, kw_only=True):
-    """What is decided about the hashes of one provider; hashes in neither set stay."""
+    """The hashes to add to and remove from one provider."""
 
     add: frozenset[Hash] = frozenset()
     drop: frozenset[Hash] = frozenset()
 
 
 def edited(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange], second_reader: SecondReader) -> bytes:
-    """The bytes of the lock file with the changes made.
+    """Return the lock file's bytes with the changes applied.
 
-    An entry that the client makes of another one gets a block of its own as soon as it has a hash.
-    Comments, order, line ends, a byte order mark, unknown schemes and blocks stay as they are. A file in canonical
-    form stays canonical: byte for byte what the client would write. A hash to add that is there, and one to drop that
-    is not, change nothing. The result is read again, and LockFileEditError is raised unless it says exactly what was
-    asked. Raises ValueError for a provider that the file does not lock and for a hash both to add and to drop.
+    Comments, order, line endings, a byte order mark, and unknown schemes and blocks are preserved. A canonical file
+    stays byte-identical to what `init` would write. An entry that OpenTofu migrates implicitly gets its own block when
+    it gains a hash. Adding an existing hash or removing a missing one has no effect.
+
+    Raises LockFileEditError if the result does not parse to exactly the requested content, and ValueError if a provider
+    is not locked or a hash is both added and removed.
     """
-    wanted = _effective(lock_file, changes)
+    effective = _effective(lock_file, changes)
     text = decode(lock_file.data)
-    text = _changed(text, {str(address): change.add for address, change in wanted.items()}, insertions)
-    text = _changed(text, {str(address): change.drop for address, change in wanted.items()}, removals)
-    data = _with_new_blocks(lock_file, wanted, encode(text), second_reader)
-    if wanted:
-        _verify(lock_file, wanted, data, second_reader)
+    text = _changed(text, {str(address): change.add for address, change in effective.items()}, insertions)
+    text = _changed(text, {str(address): change.drop for address, change in effective.items()}, removals)
+    data = _with_new_blocks(lock_file, effective, encode(text), second_reader)
+    if effective:
+        _verify(lock_file, effective, data, second_reader)
     return data
 
 
 def _effective(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange]) -> dict[ProviderAddress, HashChange]:
-    """The changes without what is so already."""
     locked = {provider.address: provider.hash_set for provider in lock_file.entries}
     effective = {}
     for address, change in changes.items():
@@ -73,40 +73,40 @@ def _changed(
     if not any(hashes.values()):
         return text
     layout = Layout.of(text)
-    planned: list[Replacement] = []
+    replacements: list[Replacement] = []
     for block in layout.tree.body.blocks:
-        chosen = hashes.get(block.labels[0].value) if block.type == "provider" else None
-        if chosen:
-            planned += planner(layout, block, frozenset(found.text for found in chosen))
-    return layout.apply(planned)
+        block_hashes = hashes.get(block.labels[0].value) if block.type == "provider" else None
+        if block_hashes:
+            replacements += planner(layout, block, frozenset(hash_.text for hash_ in block_hashes))
+    return layout.apply(replacements)
 
 
 def _with_new_blocks(
     lock_file: LockFile, wanted: Mapping[ProviderAddress, HashChange], data: bytes, second_reader: SecondReader
 ) -> bytes:
-    """The bytes with a block for each entry that has none yet: in its place in a canonical file, else at the end."""
-    new = [_expected(entry, wanted[entry.address]) for entry in lock_file.moved if entry.address in wanted]
-    if not new:
+    """Add blocks for migrated entries: in sorted order in a canonical file, otherwise at the end."""
+    new_providers = [_expected(entry, wanted[entry.address]) for entry in lock_file.moved if entry.address in wanted]
+    if not new_providers:
         return data
     text = decode(data)
-    kept_by = client_of(text)
-    there = parse(data, path=lock_file.path, second_reader=second_reader, client=lock_file.client).providers
-    if canonical(there, client=kept_by) == data:
-        return canonical((*there, *new), client=kept_by)
-    return encode(with_blocks_behind(text, new, client=kept_by))
+    client = client_of(text)
+    existing = parse(data, path=lock_file.path, second_reader=second_reader, client=lock_file.client).providers
+    if canonical(existing, client=client) == data:
+        return canonical((*existing, *new_providers), client=client)
+    return encode(with_blocks_behind(text, new_providers, client=client))
 
 
 def with_blocks_behind(text: str, new: Iterable[LockedProvider], *, client: Client) -> str:
-    """The text with blocks at its end, with the line ends that it has."""
+    """Append provider blocks, using the text's line endings."""
     blocks = canonical(new, client=client).decode().removeprefix(header(client))
-    end = "\r\n" if "\r\n" in text else "\n"
-    return text + ("" if text.endswith("\n") else end) + blocks.replace("\n", end)
+    newline = "\r\n" if "\r\n" in text else "\n"
+    return text + ("" if text.endswith("\n") else newline) + blocks.replace("\n", newline)
 
 
 def _verify(
     before: LockFile, changes: Mapping[ProviderAddress, HashChange], data: bytes, second_reader: SecondReader
 ) -> None:
-    """Raise LockFileEditError unless `data` says what `before` says with exactly these changes."""
+    """Raise LockFileEditError unless `data` differs from `before` by exactly these changes."""
     try:
         after = parse(data, path=before.path, second_reader=second_reader, client=before.client)
     except LockFileInvalidError as error:
@@ -130,18 +130,18 @@ def _edit_error(lock_file: LockFile, reason: str) -> LockFileEditError:
 def _expected(provider: LockedProvider, change: HashChange | None) -> LockedProvider:
     if change is None:
         return provider
-    kept = tuple(locked for locked in provider.hashes if locked.hash not in change.drop)
-    added = tuple(LockedHash(hash=found, line=provider.line) for found in sorted(change.add))
-    return replace(provider, hashes=(*kept, *added))
+    remaining = tuple(locked for locked in provider.hashes if locked.hash not in change.drop)
+    added = tuple(LockedHash(hash=hash_, line=provider.line) for hash_ in sorted(change.add))
+    return replace(provider, hashes=(*remaining, *added))
 
 
 def contents(providers: Iterable[LockedProvider]) -> list[tuple[object, ...]]:
-    """What entries say, without lines and the order of their hashes, to be compared."""
+    """Normalise entries and sort them by address for comparison."""
     return [content(provider) for provider in sorted(providers, key=lambda provider: provider.address.sort_key)]
 
 
 def content(provider: LockedProvider) -> tuple[object, ...]:
-    """What a block says, without lines and the order of its hashes."""
+    """Return a comparable form of an entry that ignores line numbers and hash order."""
     return (
         provider.address,
         provider.version,
@@ -151,29 +151,29 @@ def content(provider: LockedProvider) -> tuple[object, ...]:
 
 
 def removals(layout: Layout, block: BlockNode, gone: AbstractSet[str]) -> list[Replacement]:
-    """The changes that remove hashes from a block, each as often as it stands there.
+    """Plan the removal of every occurrence of the hashes from a block.
 
-    The argument goes with its last hash. A comment on the line of a hash goes with it, a comment on a line of its own
-    stays.
+    Removing the last hash also removes the `hashes` argument. A comment on the same line as a hash is removed with it,
+    but a comment on its own line is preserved.
     """
-    found = hashes_of(block)
-    if found is None:
+    argument = hashes_of(block)
+    if argument is None:
         return []
-    attribute, listed = found
-    kept = [item for item in listed.items if string_of(item.value) not in gone]
-    if not kept:
+    attribute, hash_list = argument
+    remaining = [item for item in hash_list.items if string_of(item.value) not in gone]
+    if not remaining:
         return [_without_attribute(layout, attribute)]
     changes: list[Replacement] = []
-    for _, group in groupby(listed.items, key=lambda item: layout.line_start(item.value.start)):
+    for _, group in groupby(hash_list.items, key=lambda item: layout.line_start(item.value.start)):
         on_line = list(group)
         dropped = [item for item in on_line if string_of(item.value) in gone]
-        whole = _whole_lines(layout, on_line) if len(dropped) == len(on_line) else None
-        if whole is not None:
-            changes.append(whole)
+        line_removal = _whole_lines(layout, on_line) if len(dropped) == len(on_line) else None
+        if line_removal is not None:
+            changes.append(line_removal)
         else:
             changes += _inline(layout, on_line, gone)
-    if listed.items[-1].comma is None and kept[-1].comma is not None:
-        changes.append(Replacement(kept[-1].comma, kept[-1].comma + 1, ""))
+    if hash_list.items[-1].comma is None and remaining[-1].comma is not None:
+        changes.append(Replacement(remaining[-1].comma, remaining[-1].comma + 1, ""))
     return changes
 
 
@@ -186,7 +186,7 @@ def _without_attribute(layout: Layout, attribute: AttributeNode) -> Replacement:
 
 
 def _whole_lines(layout: Layout, items: list[ListElement]) -> Replacement | None:
-    """The line of some elements, if it holds nothing else but comments and they do not go on behind it."""
+    """Remove the elements' line, unless it contains other code or they continue on the next line."""
     first, last = items[0], items[-1]
     line = layout.next_line(item_end(last))
     start = layout.line_start(first.value.start)
@@ -196,15 +196,15 @@ def _whole_lines(layout: Layout, items: list[ListElement]) -> Replacement | None
 
 
 def _inline(layout: Layout, on_line: list[ListElement], gone: AbstractSet[str]) -> list[Replacement]:
-    """Elements that share their line, each with its comma and the blanks on the side of no element that stays."""
-    text, changes, stays_behind = layout.text, [], False
+    """Remove elements from a shared line, along with their commas and surplus whitespace."""
+    text, changes, has_successor = layout.text, [], False
     for item in reversed(on_line):
         start, end = item.value.start, item.value.end
         if string_of(item.value) not in gone:
-            stays_behind = True
+            has_successor = True
         elif item.comma is not None and "\n" in text[end : item.comma]:
             changes += [Replacement(start, end, ""), Replacement(item.comma, item.comma + 1, "")]
-        elif stays_behind:
+        elif has_successor:
             changes.append(Replacement(start, layout.skip_blanks(item_end(item)), ""))
         else:
             changes.append(Replacement(layout.before_blanks(start), item_end(item), ""))

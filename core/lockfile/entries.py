@@ -19,7 +19,7 @@ _CONSTRAINTS: Final = LockFileSummary.INVALID_PROVIDER_VERSION_CONSTRAINTS
 
 
 def read_version(address: ProviderAddress, value: Expression, diagnostics: LockFileDiagnostics) -> Version:
-    """The version of an entry, which must be in its normalised form."""
+    """Read a provider's version, which must be normalised."""
     if isinstance(_bare(value), Null):
         diagnostics.error(
             value.start,
@@ -44,7 +44,7 @@ def read_version(address: ProviderAddress, value: Expression, diagnostics: LockF
 
 
 def read_constraints(address: ProviderAddress, value: Expression, diagnostics: LockFileDiagnostics) -> str:
-    """The constraints of an entry, which must be in their canonical form."""
+    """Read a provider's version constraints, which must be normalised."""
     text = _read_string(value, diagnostics)
     if text is None:
         return ""
@@ -61,7 +61,7 @@ def read_constraints(address: ProviderAddress, value: Expression, diagnostics: L
 
 
 def read_hashes(value: Expression, diagnostics: LockFileDiagnostics) -> tuple[LockedHash, ...]:
-    """The hashes of an entry, whatever their schemes and values."""
+    """Read a provider's hashes, including unknown schemes and malformed digests."""
     if not isinstance(value, ListNode):
         diagnostics.error(
             value.start,
@@ -77,12 +77,12 @@ def read_hashes(value: Expression, diagnostics: LockFileDiagnostics) -> tuple[Lo
             "the list of hashes is empty",
             hint="remove the argument, or add a hash",
         )
-    found = (_read_hash(item.value, value.start, diagnostics) for item in value.items)
-    return tuple(locked for locked in found if locked is not None)
+    hashes = (_read_hash(item.value, value.start, diagnostics) for item in value.items)
+    return tuple(locked for locked in hashes if locked is not None)
 
 
 def _read_hash(value: Expression, list_start: int, diagnostics: LockFileDiagnostics) -> LockedHash | None:
-    """One element; the clients name the line on which the list begins when it is no hash."""
+    """Read a list element. Like Terraform, report an invalid hash at the start of the list."""
     text = _read_string(value, diagnostics)
     if text is None:
         return None
@@ -96,20 +96,19 @@ def _read_hash(value: Expression, list_start: int, diagnostics: LockFileDiagnost
 
 
 def _read_string(value: Expression, diagnostics: LockFileDiagnostics) -> str | None:
-    """The value as a string; numbers and booleans convert, as in the clients."""
-    bare = _bare(value)
-    match bare:
+    """Read a string. As in Terraform, numbers and booleans are converted."""
+    inner = _bare(value)
+    match inner:
         case TextNode() | Scalar():
-            return bare.value
+            return inner.value
         case ComputedNode():
-            diagnostics.error(bare.at, bare.summary, bare.message, hint="write the value itself between quotes")
+            diagnostics.error(inner.at, inner.summary, inner.message, hint="write the value itself between quotes")
         case _:
             diagnostics.error(value.start, LockFileSummary.UNSUITABLE_VALUE_TYPE, "a string is required here")
     return None
 
 
 def _bare(value: Expression) -> Expression:
-    """The expression without the parentheses around it."""
     while isinstance(value, Group):
         value = value.inner
     return value

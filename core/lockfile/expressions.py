@@ -1,4 +1,4 @@
-"""Reads the expressions of a lock file: constants, lists of constants, and where anything else begins and ends."""
+"""Parses constants and lists in a lock file. Other expressions are delimited but not evaluated."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from lockwarden.core.lockfile.syntax import (
 from lockwarden.core.lockfile.tokens import MAX_DEPTH, Cursor, LockFileSyntaxProblem, Token, TokenKind, too_deep
 
 _PLAIN_LINE: Final = re.compile(r'[ \t]*"([ !#-$&-\[\]-z|}~]{1,4096})"(,)[ \t]*\r?\n')
-"""A list element on a line of its own, without escapes, templates and letters beyond ASCII."""
+"""A list element on its own line, without escapes, templates or non-ASCII characters."""
 _WORDS_OF_LINE: Final = 3
 _OPENERS: Final = frozenset("([{")
 _CLOSERS: Final = frozenset(")]}")
 
 
 def read_expression(cursor: Cursor, *, nested: bool = False, depth: int = 0) -> Expression:
-    """Read one expression; `nested` means inside brackets, where line ends do not count."""
+    """Parse an expression. `nested` means inside brackets, where newlines are ignored."""
     first = cursor.token
     value = _read_operand(cursor, depth)
     if nested:
@@ -80,7 +80,7 @@ _NO_FOR: Final = (LockFileSummary.INVALID_EXPRESSION, "a “for” expression ca
 
 
 def _number_text(source: str) -> str:
-    """A number as it converts to a string; no number is a valid version, so that only plain ones are exact."""
+    """Convert a number to a string as HCL does. Exponents are not expanded, since no number is a valid version."""
     if "e" in source.lower():
         return source
     whole, _, fraction = source.partition(".")
@@ -93,7 +93,7 @@ def _text(cursor: Cursor, token: Token) -> TextNode:
 
 
 def string_value(text: str, start: int, end: int) -> str:
-    """What the quoted text at a place stands for, before normalisation. A bad escape raises LockFileSyntaxProblem."""
+    """Decode a quoted string without Unicode normalisation. Raises LockFileSyntaxProblem for an invalid escape."""
     try:
         return unescaped(text[start + 1 : end - 1])
     except InvalidEscapeError as error:
@@ -110,8 +110,8 @@ def _read_name(cursor: Cursor) -> Expression:
             return Null(token.start, token.end)
         case "true" | "false":
             return Scalar(token.start, token.end, source)
-    complaint = _NO_FUNCTIONS if cursor.at("(") else _NO_VARIABLES
-    return ComputedNode(token.start, token.end, *complaint, token.start)
+    problem = _NO_FUNCTIONS if cursor.at("(") else _NO_VARIABLES
+    return ComputedNode(token.start, token.end, *problem, token.start)
 
 
 def _read_group(cursor: Cursor, depth: int) -> Group:
@@ -159,19 +159,19 @@ def _read_list(cursor: Cursor, depth: int) -> ListNode | ComputedNode:
 
 
 def _read_plain_lines(cursor: Cursor, items: list[ListElement]) -> None:
-    """Take the elements that stand on lines of their own at once; the result is the same as without, but sooner."""
-    text, position, before = cursor.text, cursor.token.start, len(items)
+    """Consume consecutive one-per-line elements. This is only a fast path and does not change the result."""
+    text, position, initial_count = cursor.text, cursor.token.start, len(items)
     while match := _PLAIN_LINE.match(text, position):
         start, end = match.span(1)
         items.append(ListElement(TextNode(start - 1, end + 1, match[1]), match.start(2)))
         position = match.end()
     if position != cursor.token.start:
-        cursor.scanner.count(_WORDS_OF_LINE * (len(items) - before), position)
+        cursor.scanner.count(_WORDS_OF_LINE * (len(items) - initial_count), position)
         cursor.jump(position)
 
 
 def _skip_brackets(cursor: Cursor) -> int:
-    """Go behind the bracket that closes the one here, and return where that is."""
+    """Skip past the matching closing bracket and return its end offset."""
     depth = 0
     while True:
         if cursor.token.kind is TokenKind.END:
@@ -189,7 +189,7 @@ def _skip_brackets(cursor: Cursor) -> int:
 
 
 def _read_rest(cursor: Cursor, value: Expression, first: Token, *, nested: bool) -> ComputedNode:
-    """Go over the rest of an expression that has to be computed."""
+    """Skip the remainder of a non-constant expression."""
     end = value.end
     while not _expression_ends(cursor, nested=nested):
         if cursor.token.kind is TokenKind.MARK and cursor.source in _OPENERS:
@@ -217,7 +217,7 @@ def _expression_ends(cursor: Cursor, *, nested: bool) -> bool:
 
 
 def _read_template(cursor: Cursor, token: Token, depth: int) -> Expression:
-    """Read a quoted text with interpolations: its value when all of them are constant."""
+    """Parse a string template, evaluating it if every interpolation is constant."""
     text, scanner = cursor.text, cursor.scanner
     parts: list[str] = []
     position = token.start + 1
@@ -245,7 +245,7 @@ def _read_template(cursor: Cursor, token: Token, depth: int) -> Expression:
 
 
 def _whole(token: Token, value: Expression) -> Expression:
-    """A text that is one interpolation and nothing else has the interpolation's value, of whatever type."""
+    """Evaluate a template that is a single interpolation, preserving the value's type."""
     match value:
         case TextNode(value=content):
             return TextNode(token.start, token.end, content)

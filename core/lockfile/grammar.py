@@ -1,4 +1,4 @@
-"""Reads a whole lock file into blocks and attributes, and goes on behind a mistake at the next block."""
+"""Parses a lock file into blocks and attributes, resuming at the next block after a syntax error."""
 
 from __future__ import annotations
 
@@ -13,63 +13,58 @@ from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, BodyNode, 
 from lockwarden.core.lockfile.tokens import MAX_DEPTH, Cursor, LockFileSyntaxProblem, LockScanner, TokenKind, too_deep
 
 MAX_PROBLEMS: Final = 100
-"""Mistakes after which the rest of a file is not read."""
+"""Parsing stops after this many errors."""
 
 _BLOCK_START: Final = re.compile(r"^(?:provider|module)\b", re.MULTILINE)
 _BYTE_ORDER_MARK: Final = "\ufeff"
 
 
 class SyntaxTree(Struct, frozen=True):
-    """What a text says, as far as it can be read, and every place where it is no HCL."""
+    """The parsed part of a file and its syntax errors."""
 
     body: BodyNode
     problems: tuple[LockFileSyntaxProblem, ...]
     comments: tuple[tuple[int, int], ...]
-    """Start and end of every comment, line ends not included, in order."""
+    """The start and end offsets of each comment in order, excluding line endings."""
     words: int
-    """How many tokens it has."""
+    """The token count."""
 
 
 def read_tree(text: str) -> SyntaxTree:
-    """Read a text; one byte order mark at its start is no part of it.
-
-    Time and memory grow linearly with the text.
-    """
-    reader = _Reader(text)
+    """Parse text in linear time and memory, ignoring a leading byte order mark."""
+    parser = _Reader(text)
     position: int | None = len(_BYTE_ORDER_MARK) if text.startswith(_BYTE_ORDER_MARK) else 0
     while position is not None:
-        position = reader.read_from(position)
-        if position is not None and len(reader.problems) >= MAX_PROBLEMS:
-            rest = f"after {MAX_PROBLEMS} mistakes the rest of the file was not read"
-            reader.problems.append(LockFileSyntaxProblem(position, LockFileSummary.TOO_MANY_ERRORS, rest))
+        position = parser.read_from(position)
+        if position is not None and len(parser.problems) >= MAX_PROBLEMS:
+            message = f"after {MAX_PROBLEMS} mistakes the rest of the file was not read"
+            parser.problems.append(LockFileSyntaxProblem(position, LockFileSummary.TOO_MANY_ERRORS, message))
             break
-    comments = tuple(sorted(reader.scanner.comments.items()))
-    return SyntaxTree(BodyNode(tuple(reader.items)), tuple(reader.problems), comments, reader.scanner.words)
+    comments = tuple(sorted(parser.scanner.comments.items()))
+    return SyntaxTree(BodyNode(tuple(parser.items)), tuple(parser.problems), comments, parser.scanner.words)
 
 
 def is_readable(text: str) -> bool:
-    """Whether `read_tree` finds no mistake in a text. It reads up to the first one."""
-    reader = _Reader(text)
-    reader.read_from(len(_BYTE_ORDER_MARK) if text.startswith(_BYTE_ORDER_MARK) else 0)
-    return not reader.problems
+    """Check that the text has no syntax errors, stopping at the first one."""
+    parser = _Reader(text)
+    parser.read_from(len(_BYTE_ORDER_MARK) if text.startswith(_BYTE_ORDER_MARK) else 0)
+    return not parser.problems
 
 
 class _Reader:
-    """Collects what it reads."""
-
     def __init__(self, text: str) -> None:
         self.scanner = LockScanner(text)
         self.items: list[AttributeNode | BlockNode] = []
         self.problems: list[LockFileSyntaxProblem] = []
 
     def read_from(self, position: int) -> int | None:
-        """Read up to the next mistake; the place where to go on, or None at the end."""
+        """Parse up to the next error. Returns the offset at which to resume, or None when finished."""
         try:
             cursor = Cursor(self.scanner, position)
             while (item := self._next_item(cursor, depth=0)) is not None:
                 self.items.append(item)
         except LockFileSyntaxProblem as problem:
-            # Without where it was raised, which would keep all that was read until somebody looks for garbage.
+            # Drop the traceback, which would keep the whole tree alive until the next garbage collection.
             self.problems.append(problem.with_traceback(None))
             if problem.final:
                 return None
@@ -79,7 +74,7 @@ class _Reader:
         return None
 
     def _next_item(self, cursor: Cursor, *, depth: int) -> AttributeNode | BlockNode | None:
-        """The next attribute or block, its line end included; None at the end of what surrounds it."""
+        """Parse the next attribute or block. Returns None at the end of the enclosing body."""
         cursor.skip_newlines()
         token = cursor.token
         if token.kind is TokenKind.END or (depth and cursor.at("}")):
@@ -88,13 +83,13 @@ class _Reader:
             raise _no_item(cursor)
         item = self._read_item(cursor, depth)
         if cursor.token.kind not in (TokenKind.NEWLINE, TokenKind.END):
-            attribute = isinstance(item, AttributeNode)
+            is_attribute = isinstance(item, AttributeNode)
             raise LockFileSyntaxProblem(
                 cursor.token.start,
                 LockFileSummary.MISSING_NEWLINE_AFTER_ARGUMENT
-                if attribute
+                if is_attribute
                 else LockFileSummary.MISSING_NEWLINE_AFTER_BLOCK_DEFINITION,
-                f"nothing may follow the {'argument' if attribute else 'block definition'} on its line",
+                f"nothing may follow the {'argument' if is_attribute else 'block definition'} on its line",
                 hint="put it on a line of its own",
             )
         return item
@@ -200,7 +195,7 @@ def _read_labels(cursor: Cursor) -> tuple[Label, ...]:
 
 
 def _read_only_argument(cursor: Cursor) -> AttributeNode:
-    """The argument of a block on one line, which can hold just one."""
+    """Parse the single argument of a one-line block."""
     token, name = cursor.token, cursor.source
     if token.kind is TokenKind.NAME:
         cursor.advance()

@@ -1,4 +1,4 @@
-"""Puts new hashes into a provider block, in the style that the block already has."""
+"""Inserts hashes into a provider block, matching its existing formatting."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from lockwarden.core.lockfile.syntax import BlockNode, Expression, Group, ListEl
 
 
 def insertions(layout: Layout, block: BlockNode, new: Iterable[str]) -> list[Replacement]:
-    """The changes that add hashes to a block; none of them may be there yet."""
-    ordered = sorted(new)
-    found = hashes_of(block)
-    return _into_list(layout, found[1], ordered) if found else _new_attribute(layout, block, ordered)
+    """Plan the insertion of hashes into a block. They must not already be present."""
+    hashes = sorted(new)
+    argument = hashes_of(block)
+    return _into_list(layout, argument[1], hashes) if argument else _new_attribute(layout, block, hashes)
 
 
 def string_of(value: Expression) -> str:
-    """The string that an element of a valid list of hashes stands for."""
+    """Return the string value of an element in a valid `hashes` list."""
     while isinstance(value, Group):
         value = value.inner
     return value.value if isinstance(value, TextNode) else ""
 
 
 def _into_list(layout: Layout, listed: ListNode, ordered: list[str]) -> list[Replacement]:
-    """Put every new element before the first one that sorts behind it."""
+    """Insert each hash before the first element that sorts after it."""
     present = [string_of(item.value) for item in listed.items]
     changes: list[Replacement] = []
     index = 0
@@ -39,33 +39,37 @@ def _into_list(layout: Layout, listed: ListNode, ordered: list[str]) -> list[Rep
 
 
 def _after(layout: Layout, listed: ListNode, index: int, group: list[str]) -> list[Replacement]:
-    """Put new elements behind the first `index` ones."""
+    """Insert hashes after the first `index` elements."""
     last = listed.items[index - 1] if index else None
     anchor = item_end(last) if last else listed.start + 1
     lacks_comma = last is not None and last.comma is None
     line = layout.next_line(anchor)
     if line is None:
         return [Replacement(anchor, anchor, _inline(layout, anchor, group, lacks_comma=lacks_comma))]
-    end, indent = layout.line_end_before(line), _element_indentation(layout, listed)
-    lines = [f"{indent}{quoted(text)},{end}" for text in group]
+    newline, indent = layout.line_end_before(line), _element_indentation(layout, listed)
+    lines = [f"{indent}{quoted(text)},{newline}" for text in group]
     if not lacks_comma:
         return [Replacement(line, line, "".join(lines))]
-    lines[-1] = f"{indent}{quoted(group[-1])}{end}"
+    lines[-1] = f"{indent}{quoted(group[-1])}{newline}"
     return [Replacement(anchor, anchor, ","), Replacement(line, line, "".join(lines))]
 
 
 def item_end(item: ListElement) -> int:
-    """Where an element ends, its comma included."""
+    """Return the end offset of an element, including its comma."""
     return item.value.end if item.comma is None else item.comma + 1
 
 
 def _inline(layout: Layout, anchor: int, group: list[str], *, lacks_comma: bool) -> str:
-    words = [quoted(text) for text in group]
+    literals = [quoted(text) for text in group]
     if lacks_comma:
-        return "".join(f", {word}" for word in words)
+        return "".join(f", {literal}" for literal in literals)
     if layout.text[anchor] != '"':
-        return "".join(f" {word}," for word in words)
-    return "".join(f"{word}, " for word in words) if layout.text[anchor - 1] == "[" else "".join(f"{w}," for w in words)
+        return "".join(f" {literal}," for literal in literals)
+    return (
+        "".join(f"{literal}, " for literal in literals)
+        if layout.text[anchor - 1] == "["
+        else "".join(f"{literal}," for literal in literals)
+    )
 
 
 def _element_indentation(layout: Layout, listed: ListNode) -> str:
@@ -96,13 +100,13 @@ def _attribute_lines(ordered: list[str], indent: str, end: str) -> str:
 
 
 def _opened_block(layout: Layout, block: BlockNode, ordered: list[str]) -> list[Replacement]:
-    """Give every argument of a block on one line a line of its own, since such a block can hold one only."""
-    end = "\r\n" if "\r\n" in layout.text else "\n"
+    """Expand a single-line block, which allows only one argument, and add `hashes`."""
+    newline = "\r\n" if "\r\n" in layout.text else "\n"
     outer = layout.indentation(block.start)
     inner = outer + _step(outer)
     first = layout.skip_blanks(block.open + 1)
     last = layout.before_blanks(block.close)
     return [
-        Replacement(block.open + 1, first, end + inner),
-        Replacement(last, block.close, end + _attribute_lines(ordered, inner, end) + outer),
+        Replacement(block.open + 1, first, newline + inner),
+        Replacement(last, block.close, newline + _attribute_lines(ordered, inner, newline) + outer),
     ]

@@ -1,4 +1,4 @@
-"""How a text is laid out: where its lines begin and end, what stands before and behind something on its line."""
+"""Line, whitespace and comment lookups for format-preserving edits."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _LINE_END: Final = re.compile(r"\r?\n")
 
 
 class Replacement(NamedTuple):
-    """What stands from `start` to `end` is replaced by `text`."""
+    """An edit that replaces the range from `start` to `end` with `text`."""
 
     start: int
     end: int
@@ -25,7 +25,7 @@ class Replacement(NamedTuple):
 
 
 class Layout(Struct, frozen=True):
-    """A text, what it says, and its comments."""
+    """Source text with its syntax tree and indexes of its lines and comments."""
 
     text: str
     tree: SyntaxTree
@@ -34,25 +34,24 @@ class Layout(Struct, frozen=True):
 
     @classmethod
     def of(cls, text: str) -> Self:
-        """Read a text that is known to be a valid lock file."""
+        """Index the text of a valid lock file."""
         tree = read_tree(text)
         return cls(text, tree, Lines.of(text), tuple(start for start, _ in tree.comments))
 
     def line_start(self, offset: int) -> int:
-        """Where the line of a character begins."""
         return self._lines.start_of(offset)
 
     def indentation(self, offset: int) -> str:
-        """The blanks at the beginning of the line of a character."""
+        """Return the leading whitespace of the line that contains `offset`."""
         match = _BLANKS.match(self.text, self.line_start(offset))
         return match[0] if match else ""
 
     def starts_line(self, offset: int) -> bool:
-        """Whether only blanks stand before a character on its line."""
+        """Check that only whitespace precedes `offset` on its line."""
         return self.line_start(offset) + len(self.indentation(offset)) == offset
 
     def follows_only_comments(self, offset: int) -> bool:
-        """Whether only blanks and comments that begin on the same line stand before a character on its line."""
+        """Check that only whitespace and comments starting on the same line precede `offset`."""
         position = self.skip_blanks(self.line_start(offset))
         while position < offset:
             comment_end = self._comment_end(position)
@@ -62,9 +61,9 @@ class Layout(Struct, frozen=True):
         return position == offset
 
     def next_line(self, offset: int, *, across_lines: bool = False) -> int | None:
-        """Where the next line begins, if only blanks and comments stand between here and there; else None.
+        """Return the start of the next line, or None if more code follows on this one.
 
-        `across_lines` allows comments that go over several lines.
+        `across_lines` also skips multi-line comments.
         """
         position = self.skip_blanks(offset)
         while (comment_end := self._comment_end(position)) is not None:
@@ -75,29 +74,29 @@ class Layout(Struct, frozen=True):
         return match.end() if match else None
 
     def line_end_before(self, line_start: int) -> str:
-        """The line end, LF or CR LF, right before the beginning of a line."""
+        """Return the line ending (LF or CRLF) of the previous line."""
         return "\r\n" if self.text.endswith("\r\n", 0, line_start) else "\n"
 
     def skip_blanks(self, position: int) -> int:
-        """The first place from here that is neither blank nor tab."""
+        """Move forwards past spaces and tabs."""
         match = _BLANKS.match(self.text, position)
         return match.end() if match else position
 
     def before_blanks(self, position: int) -> int:
-        """The last place up to here that no blank or tab stands before."""
+        """Move backwards past spaces and tabs."""
         while position and self.text[position - 1] in " \t":
             position -= 1
         return position
 
     def comments_on_own_lines(self, start: int, end: int) -> str:
-        """All lines between two places that hold nothing but comments, line ends included."""
+        """Return the comment-only lines in a range, with their line endings."""
         first, last = bisect_left(self._comment_starts, start), bisect_left(self._comment_starts, end)
-        kept = []
+        lines = []
         for comment_start, comment_end in self.tree.comments[first:last]:
             line_end = self.next_line(comment_end)
             if self.starts_line(comment_start) and line_end is not None:
-                kept.append(self.text[self.line_start(comment_start) : line_end])
-        return "".join(kept)
+                lines.append(self.text[self.line_start(comment_start) : line_end])
+        return "".join(lines)
 
     def _comment_end(self, position: int) -> int | None:
         index = bisect_left(self._comment_starts, position)
@@ -106,7 +105,7 @@ class Layout(Struct, frozen=True):
         return None
 
     def apply(self, changes: list[Replacement]) -> str:
-        """The text with all changes made, those at one place in the given order; removals may overlap."""
+        """Apply the edits. Edits at the same offset keep their order, and removals may overlap."""
         pieces: list[str] = []
         position = 0
         for change in sorted(changes, key=lambda change: (change.start, change.end)):
@@ -116,7 +115,7 @@ class Layout(Struct, frozen=True):
 
 
 def hashes_of(block: BlockNode) -> tuple[AttributeNode, ListNode] | None:
-    """The argument of a provider block that holds its hashes, and its list."""
+    """Return a provider block's `hashes` argument and its list."""
     for attribute in block.body.attributes:
         if attribute.name == "hashes" and isinstance(attribute.value, ListNode):
             return attribute, attribute.value

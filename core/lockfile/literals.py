@@ -1,4 +1,4 @@
-"""String literals of HCL: what a quoted text stands for, and how the clients quote a value."""
+"""Decodes and quotes HCL string literals as Terraform and OpenTofu do."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _SURROGATES: Final = range(0xD800, 0xE000)
 
 
 class InvalidEscapeError(ValueError):
-    """An escape sequence that HCL does not know; `position` counts from the start of the text."""
+    """An invalid escape sequence at offset `position` in the string."""
 
     def __init__(self, sequence: str, position: int) -> None:
         super().__init__(f"there is no escape sequence {sequence}")
@@ -24,7 +24,7 @@ class InvalidEscapeError(ValueError):
 
 
 def unescaped(text: str) -> str:
-    """What the text between two quotes stands for, not yet normalised. Raises InvalidEscapeError."""
+    """Decode the content of a quoted string without normalising it. Raises InvalidEscapeError."""
     if "\\" not in text and "{" not in text:
         return text
     return _ESCAPE.sub(_replacement, text)
@@ -42,12 +42,12 @@ def _replacement(match: re.Match[str]) -> str:
 
 
 def normalised(value: str) -> str:
-    """The value as the clients keep it: Unicode normalisation form C."""
+    """Convert a string to Unicode NFC, as HCL does."""
     return value if value.isascii() else unicodedata.normalize("NFC", value)
 
 
 def quoted(value: str) -> str:
-    """The value as the clients write it: printable Unicode as it is, everything else escaped."""
+    """Quote a value as `init` does, leaving printable Unicode unescaped."""
     if value.isascii() and value.isprintable() and not any(char in value for char in '"\\{'):
         return f'"{value}"'
     return f'"{escaped(value).replace("${", "$${").replace("%{", "%%{")}"'

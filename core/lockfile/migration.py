@@ -1,6 +1,6 @@
-"""OpenTofu's reading of entries that Terraform wrote for HashiCorp's providers.
+"""OpenTofu's implicit migration of `hashicorp` providers that Terraform locked.
 
-Rules: OpenTofu, `internal/depsfile/locks.go` and `internal/command/meta_dependencies.go`, since release 1.10.
+Follows `internal/depsfile/locks.go` and `internal/command/meta_dependencies.go` in OpenTofu 1.10 and later.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from lockwarden.core.values.clients import OPENTOFU_REGISTRY, TERRAFORM_REGISTRY
 
 
 def moved_entries(providers: Iterable[LockedProvider]) -> tuple[LockedProvider, ...]:
-    """The entries that `tofu init`, `tofu providers lock` and `tofu providers mirror` add to those of a file.
+    """Return the entries that `tofu init`, `tofu providers lock` and `tofu providers mirror` add.
 
-    For every provider of `registry.terraform.io/hashicorp` whose type has no entry under `registry.opentofu.org`, one
-    is added with the same version and constraints and without hashes: trust begins anew. The old entry stays. Other
-    namespaces are not touched, and neither Terraform nor OpenTofu's run-time commands do this.
+    Each `registry.terraform.io/hashicorp` provider without a `registry.opentofu.org` counterpart gets one with the same
+    version and constraints. It has no hashes, so its package is trusted on first use. The original entry remains. Other
+    namespaces are not migrated, and neither Terraform nor OpenTofu's run-time commands migrate anything.
     """
     return tuple(
         replace(provider, address=moved, hashes=(), moved_from=provider.address)
@@ -33,24 +33,24 @@ def as_opentofu_reads(
     needed: Callable[[ProviderAddress], bool],
     both: Callable[[ProviderAddress, ProviderAddress], bool],
 ) -> LockFile:
-    """A lock file with the entries that OpenTofu adds to it, but for those that the configuration is known not to need.
+    """Add the entries that OpenTofu migrates, except those the configuration is known not to require.
 
-    `needed` says of an address whether something requires it, or may, and `both` whether two are certainly required.
-    What nothing requires is never installed; it changes the set of providers all the same, as the entry that it is made
-    of tells by `read_as`. Where both are required the set is as it should be.
+    `needed` checks whether an address may be required, and `both` whether two addresses are definitely required. An
+    entry that is not required is never installed, but it still changes the provider set, which `read_as` records on the
+    original. If both addresses are required, the set is already correct.
     """
     read_as = {provider.address: moved for provider, moved in _moved(lock_file.providers)}
     if not read_as:
         return lock_file
-    beside = {old for old, moved in read_as.items() if both(old, moved)}
+    both_required = {old for old, moved in read_as.items() if both(old, moved)}
     return replace(
         lock_file,
         providers=tuple(
-            replace(provider, read_as=None if provider.address in beside else read_as.get(provider.address))
+            replace(provider, read_as=None if provider.address in both_required else read_as.get(provider.address))
             for provider in lock_file.providers
         ),
         moved=tuple(
-            replace(provider, beside_old=provider.moved_from in beside)
+            replace(provider, beside_old=provider.moved_from in both_required)
             for provider in moved_entries(lock_file.providers)
             if needed(provider.address)
         ),
@@ -58,7 +58,6 @@ def as_opentofu_reads(
 
 
 def as_it_stands(lock_file: LockFile) -> LockFile:
-    """A lock file without what OpenTofu takes its entries for besides."""
     return replace(
         lock_file, providers=tuple(replace(provider, read_as=None) for provider in lock_file.providers), moved=()
     )

@@ -1,4 +1,4 @@
-"""What a dependency lock file says, as frozen values."""
+"""Immutable model of a dependency lock file."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ LOCK_FILE_NAME: Final = ".terraform.lock.hcl"
 
 
 class LockedHash(Struct, frozen=True, kw_only=True):
-    """One element of a provider's list of hashes; the same hash may stand there twice."""
+    """An element of a provider's `hashes` list."""
 
     hash: Hash
     line: int
@@ -32,62 +32,57 @@ class LockedProvider(Struct, frozen=True, kw_only=True):
     constraints: str
     """In canonical form, for information only; empty when there are none."""
     hashes: tuple[LockedHash, ...]
-    """In the order of the file, with repetitions, unknown schemes and hashes that can never match."""
+    """In file order, including duplicates, unknown schemes and malformed hashes."""
     line: int
-    """Where the block begins."""
+    """The first line of the block."""
     read_as: ProviderAddress | None = None
-    """The other address under which OpenTofu takes the entry for one as well; None where it does not, and where the
-    configuration requires both anyway."""
+    """The address to which OpenTofu migrates this entry, unless the configuration requires both addresses."""
     moved_from: ProviderAddress | None = None
-    """The address of the entry that OpenTofu makes this one of when it reads the file; None for one of the file."""
+    """The address from which OpenTofu migrated this entry. None for entries written in the file."""
     beside_old: bool = False
-    """Whether the configuration is known to require both, so that neither `init` nor OpenTofu's comparison of the sets
-    of providers takes offence at the other one."""
+    """Whether both addresses are known to be required, so `init` and OpenTofu's provider set check accept both."""
 
     @property
     def protects(self) -> bool:
-        """Whether the clients compare packages with it at all: it has a hash of a scheme that they know.
+        """Whether `init` verifies packages against this entry, which requires a hash with a known scheme.
 
-        One that can never match protects, too: then they refuse every package.
+        A malformed hash also enables verification: on its own, it causes every package to be rejected.
         """
         return any(locked.hash.scheme in PREFERRED_SCHEMES for locked in self.hashes)
 
     @property
     def hash_set(self) -> frozenset[Hash]:
-        """The hashes without order and repetitions."""
         return frozenset(locked.hash for locked in self.hashes)
 
 
 class LockFile(Struct, frozen=True, kw_only=True, dict=True):
-    """One lock file that the clients would accept, with the exact bytes it was read from."""
+    """A valid lock file and the bytes it was parsed from."""
 
     path: str
     data: bytes
     providers: tuple[LockedProvider, ...]
-    """In the order of the file."""
+    """In file order."""
     warnings: tuple[Diagnostic, ...]
     """Warnings and notes; never errors."""
     client: Client
-    """Who keeps the file, by its header comment unless told otherwise."""
+    """The tool that maintains the file, detected from the header comment unless overridden."""
     moved: tuple[LockedProvider, ...] = ()
-    """What the client reads beside the blocks of the file: entries that Terraform wrote, under OpenTofu's address."""
+    """The entries that OpenTofu implicitly migrates from Terraform addresses."""
 
     @property
     def entries(self) -> tuple[LockedProvider, ...]:
-        """All that the client that installs by the file finds in it."""
+        """The written and migrated entries."""
         return (*self.providers, *self.moved)
 
     def entry(self, address: ProviderAddress) -> LockedProvider | None:
-        """What the client finds in it for this provider, or None."""
+        """Look up a written or migrated entry. `provider` returns only written entries."""
         return self.provider(address) or next(
             (provider for provider in self.moved if provider.address == address), None
         )
 
     def provider(self, address: ProviderAddress) -> LockedProvider | None:
-        """The block of this provider, or None."""
         return self._by_address.get(address)
 
     @cached_property
     def _by_address(self) -> Mapping[ProviderAddress, LockedProvider]:
-        """The first block of each provider."""
         return {provider.address: provider for provider in reversed(self.providers)}

@@ -1,7 +1,7 @@
-"""What a lock file may be called: by its name, and by what some disks cannot tell from it.
+"""Recognises the lock file name, including variants that some file systems treat as equal.
 
-A checkout on macOS or Windows makes one file of `.terraform.lock.hcl` and `.Terraform.lock.hcl`, and a client there
-reads whichever came last. So each of them is a lock file, wherever it is looked at.
+On macOS and Windows, `.terraform.lock.hcl` and `.Terraform.lock.hcl` are the same file, and the last one checked out
+wins. Every such variant is therefore treated as a lock file on all platforms.
 """
 
 from __future__ import annotations
@@ -12,15 +12,15 @@ from typing import Final
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 
 _IGNORED: Final = dict.fromkeys((*range(0x200C, 0x2010), *range(0x202A, 0x202F), *range(0x206A, 0x2070), 0xFEFF))
-"""Characters that HFS+ passes over in names; those that git looks out for in the name of its own folder."""
+"""Characters that HFS+ ignores in file names. Git uses the same list to protect `.git`."""
 _FIRST: Final = frozenset((".", *map(chr, _IGNORED)))
 _LONGEST: Final = 4 * len(LOCK_FILE_NAME)
 
 
 def is_lock_file_name(name: str) -> bool:
-    """Whether some disk takes a file of this name for a lock file."""
+    """Check whether `name` could resolve to the lock file on some file system."""
     if name == LOCK_FILE_NAME:
         return True
     if name[:1] not in _FIRST or not len(LOCK_FILE_NAME) <= len(name) <= _LONGEST:
-        return False  # nearly every file of a large tree
+        return False  # fast path for almost every file
     return unicodedata.normalize("NFD", name.translate(_IGNORED)).casefold() == LOCK_FILE_NAME

@@ -1,4 +1,4 @@
-"""Offsets in a lock file's text and the lines they are on."""
+"""Lossless decoding of lock files, and conversion of offsets to line numbers."""
 
 from __future__ import annotations
 
@@ -8,35 +8,34 @@ from msgspec import Struct
 
 
 class Lines(Struct, frozen=True):
-    """The places of all line feeds of a text; a lone carriage return ends no line, as in the clients."""
+    """An index of line feed offsets. As in HCL, a lone carriage return does not end a line."""
 
     feeds: tuple[int, ...]
 
     @classmethod
     def of(cls, text: str) -> Lines:
-        """Find the line feeds of a text."""
-        feeds = []
-        at = text.find("\n")
-        while at >= 0:
-            feeds.append(at)
-            at = text.find("\n", at + 1)
-        return cls(tuple(feeds))
+        offsets = []
+        offset = text.find("\n")
+        while offset >= 0:
+            offsets.append(offset)
+            offset = text.find("\n", offset + 1)
+        return cls(tuple(offsets))
 
     def line_of(self, offset: int) -> int:
-        """The line of a character, counted from 1; a line feed belongs to the line it ends."""
+        """Return the 1-based line number of an offset. A line feed belongs to the line it ends."""
         return bisect_left(self.feeds, offset) + 1
 
     def start_of(self, offset: int) -> int:
-        """Where the line of a character begins."""
+        """Return the start of the line that contains `offset`."""
         index = bisect_left(self.feeds, offset)
         return self.feeds[index - 1] + 1 if index else 0
 
 
 def decode(data: bytes) -> str:
-    """The bytes as text of which every byte can be had back: what is no UTF-8 becomes lone surrogates."""
+    """Decode UTF-8 losslessly, mapping invalid bytes to lone surrogates."""
     return data.decode("utf-8", "surrogateescape")
 
 
 def encode(text: str) -> bytes:
-    """The bytes of a text that `decode` made or that consists of characters."""
+    """Encode text as UTF-8, restoring any invalid bytes preserved by `decode`."""
     return text.encode("utf-8", "surrogateescape")

@@ -22,11 +22,11 @@ from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.severity import Severity
 
 MAX_BYTES: Final = 32 * 1024 * 1024
-"""Size of a lock file. One with 5,000 providers of 30 hashes each has 11 MB."""
+"""A lock file with 5,000 providers and 30 hashes each is 11 MB."""
 
 _HEADER: Final = re.compile(r"(?:\ufeff)?(?:[ \t\r\n]|(?:#|//)[^\n]*\n)*?#[^\n]*\"(terraform|tofu) init\"")
 _HEADER_SIZE: Final = 4096
-"""Characters in which the header comment is looked for."""
+"""The number of leading characters to search for the header comment."""
 _HEADER_BYTES: Final = 4 * _HEADER_SIZE
 _CONFLICT: Final = LatePattern(r"^(?:<{7}|\|{7}|={7}|>{7})(?=[ \t\r\n]|\Z)", re.MULTILINE)
 _MARKERS_SHOWN: Final = 12
@@ -38,17 +38,17 @@ _OF_OTHER_FILES: Final = frozenset(
         *("provider_installation", "credentials", "host", "signing_key", "mirror", "require"),
     )
 )
-"""Types of blocks of configurations, CLI configurations and policies; lock files may have module blocks one day."""
+"""Block types of configuration and policy files. Excludes `module`, which is reserved in lock files."""
 _NAME: Final = "name a lock file or the folder that holds it"
 
 
 def parse(data: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None) -> LockFile:
-    """Read a lock file from its bytes; `path` is only for messages.
+    """Parse and validate a lock file. Success does not prove that its hashes are correct or complete.
 
-    `second_reader` confirms a file that is not in the form that the clients write. `client` says by whose rules it is
-    read; without it, the header comment decides. Raises LockFileInvalidError with
-    every problem that was found, when the client would refuse the file or its content cannot be confirmed. Success
-    says nothing about the hashes: they may be wrong, useless or missing.
+    `path` is used only in messages. `second_reader` cross-checks files that are not in the format `init` writes.
+    `client` selects the validation rules and defaults to the tool named in the header comment.
+
+    Raises LockFileInvalidError, listing every problem, if that tool would reject the file or the cross-check fails.
     """
     return parse_repeated(data, path=path, second_reader=second_reader, client=client, allowed=False)[0]
 
@@ -56,37 +56,34 @@ def parse(data: bytes, *, path: str, second_reader: SecondReader, client: Client
 def parse_repeated(
     data: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None, allowed: bool = True
 ) -> tuple[LockFile, tuple[LockedProvider, ...]]:
-    """The same for a file that may lock a provider several times, as merges leave it: also the blocks after the first.
-
-    Raises LockFileInvalidError for everything else that `parse` does.
-    """
+    """Like `parse_lock_file`, but return duplicate provider blocks left by a merge instead of rejecting them."""
     refuse_oversize(data, path)
     _refuse_utf16(data, path)
     text = decode(data)
     lines = Lines.of(text)
     tree = read_tree(text)
     client = client or client_of(text)
-    found = LockFileDiagnostics(lines)
-    checked = checked_providers(tree.body, found, client=client)
+    collector = LockFileDiagnostics(lines)
+    checked = checked_providers(tree.body, collector, client=client)
     conflict = _merge_conflict(text, lines) if tree.problems else None
     if conflict is not None:
         _raise_for_errors([conflict], path)
-    if (other := _no_lock_file(tree.body.blocks, lines)) is not None:
-        _raise_for_errors([other], path)
-    noted = (diagnostic for diagnostic in found.diagnostics if not allowed or diagnostic.summary != _REPEATED)
-    diagnostics = [*(_diagnostic(problem, lines) for problem in tree.problems), *noted]
+    if (wrong_file := _no_lock_file(tree.body.blocks, lines)) is not None:
+        _raise_for_errors([wrong_file], path)
+    validation = (diagnostic for diagnostic in collector.diagnostics if not allowed or diagnostic.summary != _REPEATED)
+    diagnostics = [*(_diagnostic(problem, lines) for problem in tree.problems), *validation]
     if not any(diagnostic.severity is Severity.ERROR for diagnostic in diagnostics):
-        second_opinion = disagreement(text, tree, second_reader)
-        diagnostics += [] if second_opinion is None else [second_opinion]
+        mismatch = disagreement(text, tree, second_reader)
+        diagnostics += [] if mismatch is None else [mismatch]
     _raise_for_errors(diagnostics, path)
-    read = LockFile(
+    lock_file = LockFile(
         path=path, data=data, providers=checked.first, warnings=(*diagnostics, *_notes(text)), client=client
     )
-    return read, checked.repeated
+    return lock_file, checked.repeated
 
 
 def refuse_oversize(data: bytes, name: str) -> None:
-    """Raise LockFileError for a file that is larger than any lock file."""
+    """Raise LockFileError if the file exceeds MAX_BYTES."""
     if len(data) > MAX_BYTES:
         raise LockFileError(
             f"{name} is larger than the limit of {MAX_BYTES} bytes",
@@ -96,32 +93,32 @@ def refuse_oversize(data: bytes, name: str) -> None:
 
 
 def client_of(text: str) -> Client:
-    """Who keeps the file, by the comment at its top; OpenTofu when it names nobody."""
+    """Return the tool named in the header comment, defaulting to OpenTofu."""
     return named_client(text) or Client.OPENTOFU
 
 
 def named_client(text: str) -> Client | None:
-    """The client that the comment at a file's top names, or None."""
-    found = _HEADER.match(text[:_HEADER_SIZE])
-    return None if found is None else next(client for client in Client if client.command == found[1])
+    """Return the tool named in the header comment, if any."""
+    match = _HEADER.match(text[:_HEADER_SIZE])
+    return None if match is None else next(client for client in Client if client.command == match[1])
 
 
 def client_named_in(data: bytes) -> Client | None:
-    """The client that the comment at the top of a file of these bytes names, or None."""
+    """Like `parse_header_client`, for raw bytes."""
     return named_client(decode(data[:_HEADER_BYTES]))
 
 
 def _no_lock_file(blocks: Sequence[BlockNode], lines: Lines) -> Diagnostic | None:
-    """That the file is one of the configuration, or a policy, and locks nothing; None where it may be a lock file."""
-    other = next((block for block in blocks if block.type in _OF_OTHER_FILES), None)
-    locks = any(block.type == "provider" and any("/" in label.value for label in block.labels) for block in blocks)
-    if other is None or locks:
+    """Return an error for a configuration or policy file that was passed as a lock file."""
+    foreign_block = next((block for block in blocks if block.type in _OF_OTHER_FILES), None)
+    has_locks = any(block.type == "provider" and any("/" in label.value for label in block.labels) for block in blocks)
+    if foreign_block is None or has_locks:
         return None
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.NOT_A_LOCK_FILE,
-        message=f"this is no lock file: it is a file with a {other.type} block, and locks no provider",
-        line=lines.line_of(other.start),
+        message=f"this is no lock file: it is a file with a {foreign_block.type} block, and locks no provider",
+        line=lines.line_of(foreign_block.start),
         hint=f"name the lock file, which is called {LOCK_FILE_NAME}, or the folder that holds it",
     )
 
@@ -162,7 +159,7 @@ def _raise_for_errors(diagnostics: list[Diagnostic], path: str) -> None:
 
 
 def _notes(text: str) -> list[Diagnostic]:
-    """What the clients accept in silence and rewrite sooner or later."""
+    """Report formatting that `init` silently accepts and eventually rewrites."""
     notes = []
     if text.startswith(_BYTE_ORDER_MARK):
         notes.append(
@@ -175,20 +172,20 @@ def _notes(text: str) -> list[Diagnostic]:
 
 
 def _merge_conflict(text: str, lines: Lines) -> Diagnostic | None:
-    """The problem of a file in conflict, which names the lines of all markers, or None.
+    """Return a diagnostic listing the conflict markers, if there is an opening or closing marker.
 
-    A row of equals signs alone may stand in a comment; what tells is a marker that opens or closes a conflict. Ask only
-    when the text cannot be read: within a block comment even those are harmless.
+    A row of equals signs is not enough, since it may be part of a comment. Call this only for text that fails to parse,
+    because markers inside a block comment are harmless.
     """
     markers = list(_CONFLICT.finditer(text))
     if not any(marker[0][0] in "<>" for marker in markers):
         return None
     numbers = [lines.line_of(marker.start()) for marker in markers]
-    shown = ", ".join(map(str, numbers[:_MARKERS_SHOWN])) + (" and more" if len(numbers) > _MARKERS_SHOWN else "")
+    line_list = ", ".join(map(str, numbers[:_MARKERS_SHOWN])) + (" and more" if len(numbers) > _MARKERS_SHOWN else "")
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.UNRESOLVED_MERGE_CONFLICT,
-        message=f"the file has an unresolved merge conflict, with markers at line{'s'[: len(numbers) != 1]} {shown}",
+        message=f"the file has an unresolved merge conflict, with markers at line{'s'[: len(numbers) != 1]} {line_list}",
         line=numbers[0],
         hint=RESOLVE,
     )

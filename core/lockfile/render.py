@@ -1,4 +1,4 @@
-"""Writes a lock file the way the clients do: from scratch, every byte decided by the content."""
+"""Renders a lock file exactly as Terraform and OpenTofu do."""
 
 from __future__ import annotations
 
@@ -10,16 +10,17 @@ from lockwarden.core.values.clients import Client
 
 
 def canonical(providers: Iterable[LockedProvider], *, client: Client) -> bytes:
-    """The file that `client` would write for these providers.
+    """Return the bytes that `client` would write for these providers.
 
-    Sorted by address, hashes sorted by their bytes and without repetitions, LF line ends, no comments but the header.
+    Providers are sorted by address, and hashes are sorted and deduplicated. Lines end in LF, and the header is the only
+    comment.
     """
     blocks = [_block(provider) for provider in sorted(providers, key=lambda provider: provider.address.sort_key)]
     return "".join((header(client), *blocks)).encode()
 
 
 def header(client: Client) -> str:
-    """The comment at the top, which has no meaning when the file is read."""
+    """Return the header comment, which `init` writes but never reads."""
     return (
         f'# This file is maintained automatically by "{client.command} init".\n'
         "# Manual edits may be lost in future updates.\n"
@@ -33,8 +34,8 @@ def _block(provider: LockedProvider) -> str:
         lines += [f"  version     = {version}", f"  constraints = {quoted(constraints)}"]
     else:
         lines += [f"  version = {version}"]
-    # Code points sort like the bytes of UTF-8.
-    hashes = sorted(found.text for found in provider.hash_set)
+    # Code point order equals UTF-8 byte order.
+    hashes = sorted(hash_.text for hash_ in provider.hash_set)
     if hashes:
         lines += ["  hashes = [", *(f"    {quoted(text)}," for text in hashes), "  ]"]
     return "\n".join((*lines, "}\n"))

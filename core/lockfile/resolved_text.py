@@ -1,4 +1,4 @@
-"""Writes a lock file in which several sides stood as the one that was made of them."""
+"""Renders the resolution of a conflicted lock file."""
 
 from __future__ import annotations
 
@@ -23,42 +23,41 @@ _HINT: Final = "write the sides in the form that tofu init or terraform init giv
 def resolved_text(
     conflict: ConflictedLockFile, entries: Iterable[LockedProvider], second_reader: SecondReader
 ) -> bytes:
-    """The bytes of a lock file that locks exactly these entries.
+    """Return a lock file that contains exactly `entries`.
 
-    Where our side is in the form that its client writes, so is the result, to the byte. Otherwise its comments, order
-    and line ends stay; a block that says another thing now is written anew, further blocks of a provider go, and those
-    that our side lacks stand at the end. The result is read again, and LockFileEditError is raised unless it says
-    exactly what was asked.
+    If our side is canonical, so is the result. Otherwise its comments, order and line endings are preserved: changed
+    blocks are rewritten, duplicates removed and new blocks appended. Raises LockFileEditError if the result does not
+    parse to exactly the requested entries.
     """
-    wanted = {entry.address: entry for entry in entries}
+    resolved = {entry.address: entry for entry in entries}
     text = conflict.main
     lock_file, repeated = parse_repeated(
         encode(text), path=conflict.path, second_reader=second_reader, client=conflict.client
     )
-    kept_by = client_of(text)
-    if canonical((*lock_file.providers, *repeated), client=kept_by) == encode(text):
-        data = canonical(wanted.values(), client=kept_by)
+    client = client_of(text)
+    if canonical((*lock_file.providers, *repeated), client=client) == encode(text):
+        data = canonical(resolved.values(), client=client)
     else:
-        there = {entry.address: entry for entry in lock_file.providers}
-        changed = _with_blocks(text, there, wanted)
-        new = [entry for address, entry in wanted.items() if address not in there]
-        data = encode(with_blocks_behind(changed, new, client=kept_by) if new else changed)
-    _verify(conflict, wanted, data, second_reader)
+        existing = {entry.address: entry for entry in lock_file.providers}
+        changed = _with_blocks(text, existing, resolved)
+        added = [entry for address, entry in resolved.items() if address not in existing]
+        data = encode(with_blocks_behind(changed, added, client=client) if added else changed)
+    _verify(conflict, resolved, data, second_reader)
     return data
 
 
 def _with_blocks(
     text: str, there: Mapping[ProviderAddress, LockedProvider], wanted: Mapping[ProviderAddress, LockedProvider]
 ) -> str:
-    """The text with what is wanted in the place of each provider's first block, and without its others."""
+    """Replace each provider's first block with its resolved entry, and remove its other blocks."""
     layout = Layout.of(text)
     by_label = {str(address): entry for address, entry in wanted.items()}
-    same = {str(address) for address, entry in there.items() if _same(entry, wanted.get(address))}
+    unchanged = {str(address) for address, entry in there.items() if _same(entry, wanted.get(address))}
     changes: list[Replacement] = []
     seen: set[str] = set()
     for block in layout.tree.body.blocks:
         label = block.labels[0].value
-        if block.type != "provider" or (label in same and label not in seen):
+        if block.type != "provider" or (label in unchanged and label not in seen):
             seen.add(label)
             continue
         entry = None if label in seen else by_label.get(label)
@@ -72,13 +71,13 @@ def _same(entry: LockedProvider, wanted: LockedProvider | None) -> bool:
 
 
 def _replaced(layout: Layout, block: BlockNode, entry: LockedProvider) -> Replacement:
-    end = "\r\n" if "\r\n" in layout.text[block.start : block.close] else "\n"
-    made = canonical([entry], client=client_of(layout.text)).decode().removeprefix(header(client_of(layout.text)))
-    return Replacement(block.start, block.close + 1, made.strip("\n").replace("\n", end))
+    newline = "\r\n" if "\r\n" in layout.text[block.start : block.close] else "\n"
+    rendered = canonical([entry], client=client_of(layout.text)).decode().removeprefix(header(client_of(layout.text)))
+    return Replacement(block.start, block.close + 1, rendered.strip("\n").replace("\n", newline))
 
 
 def _removed(layout: Layout, block: BlockNode) -> Replacement:
-    """The block with its line end, and one empty line before it."""
+    """Remove a block, its line ending and one preceding blank line."""
     line = layout.next_line(block.close + 1)
     if line is None or not layout.starts_line(block.start):
         return Replacement(block.start, block.close + 1, "")

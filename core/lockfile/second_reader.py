@@ -1,4 +1,4 @@
-"""Who gives a second opinion on a lock file: python-hcl2, whose parser is made when it is first needed."""
+"""The lazily loaded python-hcl2 parser that cross-checks lock files."""
 
 from __future__ import annotations
 
@@ -8,18 +8,17 @@ from typing import Any
 
 
 class SecondReader:
-    """python-hcl2, for as many lock files as are read with it.
+    """A reusable python-hcl2 parser, created on first use. Canonical lock files never need it.
 
-    `make` makes its parser, once; whoever keeps the parser's tables hands in how. Without it python-hcl2 makes one,
-    which takes more than a second where it cannot keep tables beside its own code. Nothing is made, and no file is
-    read, for a lock file in the form that the clients write.
+    Pass `make` to build the parser from cached tables. The default takes over a second if python-hcl2 cannot write its
+    tables to its installation directory.
     """
 
     def __init__(self, make: Callable[[], Any] | None = None) -> None:
         self._make = make
 
     def tree(self, text: str) -> Any:
-        """python-hcl2's tree of a text. Raises LarkError, and RecursionError for what is nested too deeply."""
+        """Parse text with python-hcl2. Raises LarkError, or RecursionError for deeply nested input."""
         return self._parser.parse(text + "\n")
 
     @cached_property

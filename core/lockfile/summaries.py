@@ -1,4 +1,4 @@
-"""What can be wrong with a lock file, in a few words: the clients' own where they have some."""
+"""Lock file diagnostics. Summaries match those of Terraform and OpenTofu where they exist."""
 
 from __future__ import annotations
 
@@ -11,12 +11,10 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 MAX_ERRORS: Final = 1000
-"""Errors after which the rest of a file is not judged."""
+"""Validation stops after this many errors."""
 
 
 class LockFileSummary(StrEnum):
-    """Every kind of diagnostic of a lock file."""
-
     ARGUMENT_OR_BLOCK_DEFINITION_REQUIRED = "Argument or block definition required"
     ATTRIBUTE_REDEFINED = "Attribute redefined"
     BYTE_ORDER_MARK = "Byte order mark"
@@ -72,30 +70,29 @@ class LockFileSummary(StrEnum):
 
 
 IN_CONFLICT: Final = frozenset({LockFileSummary.DUPLICATE_PROVIDER_LOCK, LockFileSummary.UNRESOLVED_MERGE_CONFLICT})
-"""What is said of a file in which several sides stand."""
+"""The diagnostics that indicate a merge conflict."""
 
 
 class TooManyErrors(Exception):  # noqa: N818
-    """MAX_ERRORS are collected."""
+    """The MAX_ERRORS limit was reached."""
 
 
 class LockFileDiagnostics:
-    """A list of diagnostics that grows; places in the text become line numbers."""
+    """Collects diagnostics, converting offsets to line numbers."""
 
     def __init__(self, lines: Lines) -> None:
         self.lines = lines
         self.diagnostics: list[Diagnostic] = []
 
     def error(self, offset: int, summary: LockFileSummary, message: str, *, hint: str = "") -> None:
-        """Note something that the clients refuse. Raises TooManyErrors."""
+        """Add an error. Raises TooManyErrors at the limit."""
         self._note(Severity.ERROR, offset, summary, message, hint)
         if len(self.diagnostics) >= MAX_ERRORS:
-            more = f"after {MAX_ERRORS} errors the rest of the file was not judged"
-            self._note(Severity.ERROR, offset, LockFileSummary.TOO_MANY_ERRORS, more, "")
+            limit_message = f"after {MAX_ERRORS} errors the rest of the file was not judged"
+            self._note(Severity.ERROR, offset, LockFileSummary.TOO_MANY_ERRORS, limit_message, "")
             raise TooManyErrors
 
     def warning(self, offset: int, summary: LockFileSummary, message: str) -> None:
-        """Note something that the clients warn of."""
         self._note(Severity.WARNING, offset, summary, message, "")
 
     def _note(self, severity: Severity, offset: int, summary: LockFileSummary, message: str, hint: str) -> None:

@@ -1,4 +1,4 @@
-"""The shape of a lock file: blocks, attributes and constant expressions, each with its place in the text."""
+"""Syntax tree nodes for lock files, with character offsets into the source."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from lockwarden.core.lockfile.summaries import LockFileSummary
 
 
 class TextNode(Struct, frozen=True):
-    """A string whose value is known; `start` and `end` are the place of its source, quotes included."""
+    """A constant string. The range from `start` to `end` includes the quotes."""
 
     start: int
     end: int
@@ -18,7 +18,7 @@ class TextNode(Struct, frozen=True):
 
 
 class Scalar(Struct, frozen=True):
-    """A number or a boolean, as the text that it converts to."""
+    """A number or boolean, converted to a string."""
 
     start: int
     end: int
@@ -33,14 +33,14 @@ class Null(Struct, frozen=True):
 
 
 class ListElement(Struct, frozen=True):
-    """One element of a list and, where one follows it, its comma."""
+    """A list element and the offset of its trailing comma, if any."""
 
     value: Expression
     comma: int | None
 
 
 class ListNode(Struct, frozen=True):
-    """A literal list `[…]`; `start` is the opening bracket, `end` is behind the closing one."""
+    """A list literal. The range from `start` to `end` includes the brackets."""
 
     start: int
     end: int
@@ -56,14 +56,14 @@ class Group(Struct, frozen=True):
 
 
 class ComputedNode(Struct, frozen=True):
-    """An expression that is no constant, or one that Lockwarden does not compute."""
+    """An expression that is not constant or that Lockwarden does not evaluate."""
 
     start: int
     end: int
     summary: LockFileSummary
     message: str
     at: int
-    """The place of what is not constant."""
+    """The offset of the unsupported part."""
 
 
 Expression: TypeAlias = TextNode | Scalar | Null | ListNode | Group | ComputedNode
@@ -86,7 +86,7 @@ class AttributeNode(Struct, frozen=True):
 
 
 class BlockNode(Struct, frozen=True):
-    """A block `type "label" { … }`; `open` and `close` are the places of its braces."""
+    """A `type "label" { … }` block. `open` and `close` are the offsets of its braces."""
 
     type: str
     start: int
@@ -95,20 +95,18 @@ class BlockNode(Struct, frozen=True):
     close: int
     body: BodyNode
     complete: bool = True
-    """False when a mistake in it ended the reading; then `close` is the place of the mistake."""
+    """False if a syntax error ended the block early. `close` is then the offset of the error."""
 
 
 class BodyNode(Struct, frozen=True):
-    """What stands in a block or at the top, in order."""
+    """The items of a block or file, in order."""
 
     items: tuple[AttributeNode | BlockNode, ...]
 
     @property
     def attributes(self) -> tuple[AttributeNode, ...]:
-        """The attributes only."""
         return tuple(item for item in self.items if isinstance(item, AttributeNode))
 
     @property
     def blocks(self) -> tuple[BlockNode, ...]:
-        """The blocks only."""
         return tuple(item for item in self.items if isinstance(item, BlockNode))

@@ -1,7 +1,6 @@
-"""The words of a lock file: a scanner for HCL native syntax that knows where everything stands.
+"""Single-pass lexer for the HCL native syntax of lock files.
 
-It reads in one pass, accepts what the clients accept and nothing more. Here-documents are HCL too, but no lock file
-has a use for them, and they are refused.
+It accepts the same tokens as Terraform and OpenTofu, except for heredocs, which lock files do not need.
 """
 
 from __future__ import annotations
@@ -13,14 +12,14 @@ from typing import Final, NamedTuple
 from lockwarden.core.lockfile.summaries import LockFileSummary
 
 MAX_STRING: Final = 4096
-"""Characters between two quotes. The longest hash that anything can match has 67."""
+"""Maximum string length. The longest valid hash has 67 characters."""
 MAX_DEPTH: Final = 32
-"""How deep blocks, brackets and templates may be nested. A lock file needs two."""
+"""Maximum nesting of blocks, brackets and templates. A real lock file needs two levels."""
 MAX_WORDS: Final = 600_000
-"""Tokens of a file. One with 5,000 providers of 30 hashes each has half as many."""
+"""Maximum tokens per file. A file with 5,000 providers and 30 hashes each has half as many."""
 
 _BAD: Final = "\ud800-\udfff"
-# The possessive quantifiers keep the time linear: what was read once is not tried again in another division.
+# Possessive quantifiers prevent backtracking, which keeps matching linear.
 _PLAIN: Final = rf'[^"\\$%\r\n{_BAD}]++|\\[^\r\n{_BAD}]|\$\$\{{|%%\{{|[$%](?!\{{)'
 _TOKEN: Final = re.compile(
     rf"""[ \t]*+(?:
@@ -41,23 +40,21 @@ _PIECES: Final = re.compile(rf"(?:{_PLAIN}){{0,{MAX_STRING + 1}}}+")
 
 
 class TokenKind(StrEnum):
-    """What a token is."""
-
     NEWLINE = "newline"
     STRING = "string"
-    """A quoted text without interpolation."""
+    """A quoted string without interpolation."""
     TEMPLATE = "template"
-    """A quoted text with `${…}` or `%{…}` in it."""
+    """A quoted string that contains `${…}` or `%{…}`."""
     NAME = "name"
     NUMBER = "number"
     MARK = "mark"
-    """A bracket, a comma, an equals sign."""
+    """A bracket, comma or equals sign."""
     OPERATOR = "operator"
     END = "end"
 
 
 class Token(NamedTuple):
-    """One word and its place; `start` and `end` count characters of the text."""
+    """A token and its character range."""
 
     kind: TokenKind
     start: int
@@ -65,7 +62,7 @@ class Token(NamedTuple):
 
 
 class LockFileSyntaxProblem(Exception):  # noqa: N818
-    """The text is not HCL at this place, or is HCL that no lock file may hold."""
+    """Invalid HCL, or HCL that is not allowed in a lock file."""
 
     def __init__(
         self, offset: int, summary: LockFileSummary, message: str, *, hint: str = "", final: bool = False
@@ -76,21 +73,21 @@ class LockFileSyntaxProblem(Exception):  # noqa: N818
         self.message = message
         self.hint = hint
         self.final = final
-        """Whether there is nothing behind it to read."""
+        """Whether parsing must stop after this error."""
 
 
 _KINDS: Final = {kind.value: kind for kind in TokenKind}
 
 
 class LockScanner:
-    """Hands out the tokens of a text and remembers the comments that it passed."""
+    """Tokenises text and records the positions of comments."""
 
     def __init__(self, text: str) -> None:
         self.text = text
         self.comments: dict[int, int] = {}
-        """Where every comment that was passed begins and ends, the line end not included."""
+        """Maps the start of each comment to its end, excluding the line ending."""
         self.words = 0
-        """How many tokens were handed out."""
+        """The number of tokens scanned."""
 
     def count(self, words: int, position: int) -> None:
         """Count tokens. Raises LockFileSyntaxProblem when there are too many."""
@@ -100,19 +97,19 @@ class LockScanner:
             raise LockFileSyntaxProblem(position, LockFileSummary.FILE_TOO_LARGE, message, final=True)
 
     def token_at(self, position: int, *, depth: int = 0) -> Token:
-        """The first token at or after a position, blanks and `/* */` comments skipped.
+        """Scan the first token at or after `position`, skipping whitespace and block comments.
 
-        A line end, also one behind a `#` or `//` comment, is a token; blank lines belong to the one before them. Raises
-        LockFileSyntaxProblem.
+        A newline is a token, including one that ends a line comment. Blank lines merge into the preceding newline.
+        Raises LockFileSyntaxProblem.
         """
         self.count(1, position)
         while True:
             match = _TOKEN.match(self.text, position)
             if match is None:
                 raise self._bad_character(position)
-            found = match.lastgroup or ""
-            start, end = match.span(found)
-            match found:
+            group = match.lastgroup or ""
+            start, end = match.span(group)
+            match group:
                 case "comment":
                     position = self.comments[start] = self._comment_end(start)
                 case "heredoc":
@@ -131,7 +128,7 @@ class LockScanner:
                     self._check_length(start, end)
                     return Token(TokenKind.STRING, start, end)
                 case _:
-                    return Token(_KINDS[found], start, end)
+                    return Token(_KINDS[group], start, end)
 
     def _note_comment(self, start: int, end: int) -> None:
         if self.text[start : start + 1] in ("#", "/"):
@@ -188,7 +185,7 @@ class LockScanner:
             position = self.interpolation_end(position, depth)
 
     def pieces_end(self, position: int) -> int:
-        """Where a run of characters without quotes and interpolations ends, inside of a quoted text."""
+        """Return the end of a run of literal characters inside a string."""
         match = _PIECES.match(self.text, position)
         return match.end() if match else position
 
@@ -203,7 +200,7 @@ class LockScanner:
         )
 
     def interpolation_end(self, position: int, depth: int = 0) -> int:
-        """Where the `${` or `%{` at a position ends, behind its closing brace. Raises LockFileSyntaxProblem."""
+        """Return the offset after the brace that closes a `${` or `%{`. Raises LockFileSyntaxProblem."""
         start, braces = position, 0
         position += 1
         while True:
@@ -214,8 +211,8 @@ class LockScanner:
                 raise LockFileSyntaxProblem(
                     start, LockFileSummary.UNTERMINATED_TEMPLATE, "a template begins here and never ends"
                 )
-            word = self.text[token.start : token.end]
-            braces += (word == "{") - (word == "}")
+            source = self.text[token.start : token.end]
+            braces += (source == "{") - (source == "}")
             if braces > MAX_DEPTH:
                 raise too_deep(token.start)
             if braces == 0:
@@ -223,14 +220,13 @@ class LockScanner:
 
 
 def too_deep(offset: int) -> LockFileSyntaxProblem:
-    """The problem of something that is nested too deeply."""
     return LockFileSyntaxProblem(
         offset, LockFileSummary.NESTED_TOO_DEEPLY, f"blocks and brackets are nested more than {MAX_DEPTH} deep here"
     )
 
 
 class Cursor:
-    """A place in the text that moves from token to token. Every method may raise SyntaxProblem."""
+    """The parser's position in the token stream. Any method may raise LockFileSyntaxProblem."""
 
     def __init__(self, scanner: LockScanner, position: int) -> None:
         self.scanner = scanner
@@ -238,21 +234,18 @@ class Cursor:
         self.token = scanner.token_at(position)
 
     def advance(self) -> None:
-        """Go to the next token."""
         self.token = self.scanner.token_at(self.token.end)
 
     def skip_newlines(self) -> None:
-        """Go to the next token that is no line end."""
         while self.token.kind is TokenKind.NEWLINE:
             self.advance()
 
     def at(self, mark: str) -> bool:
-        """Whether this token is that mark."""
+        """Check whether the current token is this punctuation mark."""
         return self.token.kind is TokenKind.MARK and self.source == mark
 
     @property
     def source(self) -> str:
-        """The text of this token."""
         return self.text[self.token.start : self.token.end]
 
     def jump(self, position: int) -> None:

@@ -1,1 +1,1 @@
-"""Detached OpenPGP signatures, judged by gpg in a throw-away home, one key at a time."""
+"""Verifies detached OpenPGP signatures with gpg in a temporary home directory, one key block at a time."""

@@ -1,7 +1,7 @@
-"""ASCII armour of key blocks, read as the clients' Go library reads it (RFC 4880, section 6.2).
+"""Decodes ASCII armour (RFC 4880, section 6.2) as Terraform and OpenTofu do.
 
-gpg is laxer: it reads every block of a text and mends some. What gpg gets to see is therefore only the bytes that a
-client would see: those of the first block.
+gpg is more lenient: it reads every block and repairs some errors. It is therefore given only the decoded first block,
+which is all that `init` sees.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ _END: Final = b"-----END "
 _DASHES: Final = b"-----"
 _LONGEST_LINE: Final = 96
 _CRC_START: Final = 0xB704CE
-"""RFC 9580, section 6.1: the CRC-24 of an armor."""
+"""The CRC-24 initial value (RFC 9580, section 6.1)."""
 _CRC_POLYNOMIAL: Final = 0x1864CFB
 
 PUBLIC_KEY_BLOCK: Final = "PGP PUBLIC KEY BLOCK"
@@ -27,19 +27,19 @@ SIGNED_MESSAGE: Final = "PGP SIGNED MESSAGE"
 
 
 class ArmorError(Exception):
-    """The text holds no armoured block, or a broken one; the message says why in a few words."""
+    """The armoured block is missing or malformed."""
 
 
 class ArmorBlock(Struct, frozen=True, kw_only=True):
-    """The first armoured block of a text."""
+    """A decoded armour block."""
 
     kind: str
-    """The words after BEGIN, such as `PGP PUBLIC KEY BLOCK`."""
+    """The block type, such as `PGP PUBLIC KEY BLOCK`."""
     data: bytes
 
 
 def armor_kind(text: bytes) -> str:
-    """The words after the first BEGIN line, or the empty string; says nothing about what follows that line."""
+    """Return the type on the first BEGIN line, or an empty string. Does not validate the block."""
     for line in text.splitlines():
         if _is_start(line.strip()):
             return _kind(line.strip())
@@ -47,26 +47,23 @@ def armor_kind(text: bytes) -> str:
 
 
 def decode_armor(text: bytes, *, lax: bool = False) -> ArmorBlock:
-    """Decode the first armoured block; what stands before and after it is ignored.
+    """Decode the first armoured block, ignoring surrounding text. Raises ArmorError if it is missing or malformed.
 
-    A wrong checksum, indented lines and a missing END line are refused, as Terraform does. With `lax` they are taken,
-    as OpenTofu does (ProtonMail's go-crypto trims lines, compares no checksum and ends where the text does).
-
-    Raises:
-        ArmorError: there is no block, or it is not well-formed.
+    Like Terraform, this rejects a wrong checksum, indented lines and a missing END line. With `lax` it accepts them,
+    like OpenTofu's ProtonMail go-crypto.
     """
     lines = [line.removesuffix(b"\r") for line in text.split(b"\n")]
     position = 0
-    while (found := _next_body(lines, position)) is not None:
-        kind, start, ok = found
-        if ok:
+    while (block := _next_body(lines, position)) is not None:
+        kind, start, headers_valid = block
+        if headers_valid:
             return ArmorBlock(kind=kind, data=_lax_body(lines[start:]) if lax else _body(lines, start))
         position = start
     raise ArmorError("there is no armoured block")
 
 
 def _next_body(lines: list[bytes], position: int) -> tuple[str, int, bool] | None:
-    """The next block's kind, the line after its headers, and whether the headers are well-formed."""
+    """Return the next block's type, the index of its first body line, and whether its headers are valid."""
     while position < len(lines) and not _is_start(_trim(lines[position])):
         position += 1
     if position == len(lines):
@@ -96,7 +93,7 @@ def _kind(line: bytes) -> str:
 
 def _lax_body(lines: list[bytes]) -> bytes:
     encoded: list[bytes] = []
-    for line in (each.strip() for each in lines):
+    for line in (raw_line.strip() for raw_line in lines):
         if line.startswith(_END) or _is_checksum(line):
             break
         encoded.append(line)

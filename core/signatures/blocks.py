@@ -1,4 +1,4 @@
-"""One offered key block: the keys that gpg accepts from it, or why it cannot be used. Remembered by content."""
+"""Imports and validates public key blocks with gpg, caching the results by content."""
 
 from __future__ import annotations
 
@@ -26,33 +26,33 @@ from lockwarden.core.values.errors import ToolError
 
 _KEYRINGS: Final = ("pubring.kbx", "pubring.gpg")
 _NUMBER_BYTES: Final = 16
-"""By so many at its end a signature is found in what gpg has kept."""
+"""The number of trailing bytes used to find a signature in gpg's keyring."""
 _NO_USER_ID: Final = "gpg finds no user ID with a valid signature by the key itself"
 _PRIVATE: Final = "it holds private keys; what is in it must be taken as leaked"
 
 _CANCELLATION_SECONDS: Final = 0.02
-"""How soon a reader that waits for another one notices that it was cancelled."""
+"""How often a waiting thread checks for cancellation."""
 
 GpgAt = Callable[[Path], BoundedGpg]
 
 
 class KeyBlock(Struct, frozen=True, kw_only=True):
-    """What is known of one offered block, whatever it is asked to verify."""
+    """The result of importing a key block, independent of any document signature."""
 
     armor: str
     defect: str = ""
-    """Why no client would use it, or why gpg cannot; then the rest is empty."""
+    """Why `init` or gpg cannot use the block. If set, the remaining fields are empty."""
     certificates: tuple[Certificate, ...] = ()
-    """The keys in it that gpg accepts and a client would read, in gpg's order."""
+    """The keys that both gpg and `init` accept, in gpg's order."""
     shape: BlockShape | None = None
     faults: tuple[str, ...] = ()
-    """Why keys of the block were left out."""
+    """Why other keys in the block were rejected."""
     keyring: bytes = b""
-    """gpg's own file with these keys, for later runs."""
+    """The content of gpg's keyring file, reused for verification."""
     keyring_name: str = ""
 
     def holder(self, key_id: str) -> tuple[Certificate, KeyFacts] | None:
-        """The certificate and the key or subkey in it with this 16-digit ID, whether or not it may sign."""
+        """Find the key or subkey with a 16-digit ID and its certificate, even if it cannot sign."""
         for certificate in self.certificates:
             for key in (certificate.primary, *certificate.subkeys):
                 if key.fingerprint.endswith(key_id):
@@ -60,35 +60,35 @@ class KeyBlock(Struct, frozen=True, kw_only=True):
         return None
 
     def may_sign(self, key: KeyFacts) -> bool:
-        """Whether the clients would take this key's signature: its own self-signature has to declare the use."""
+        """Check that the key's self-signature allows signing, as `init` requires."""
         shape = self.shape.keys.get(key.fingerprint) if self.shape else None
         return key.may_sign and shape is not None and shape.may_sign
 
     def own_signature(self, fingerprint: str) -> SignaturePacket | None:
-        """The signature that says for the clients what this key or subkey is."""
+        """Return the self-signature that `init` uses for a key or subkey."""
         shape = self.shape.keys.get(fingerprint) if self.shape else None
         return shape.own if shape else None
 
     def revocation(self, fingerprint: str) -> str:
-        """The reason that a revocation of this key or subkey gives."""
+        """Return the revocation reason of a key or subkey."""
         shape = self.shape.keys.get(fingerprint) if self.shape else None
         return shape.revocation if shape else ""
 
 
 class _Entry(Struct, eq=False):
-    """A place in the memory; its lock lets one reader work while others wait for the result."""
+    """A cache slot. Its lock lets one thread import the block while others wait."""
 
     lock: threading.Lock = msgspec.field(default_factory=threading.Lock)
     block: KeyBlock | None = None
 
     @property
     def size(self) -> int:
-        """Bytes of what is remembered, roughly."""
+        """Approximate memory use in bytes."""
         return 0 if self.block is None else len(self.block.armor) + len(self.block.keyring)
 
 
 class KeyBlockReader:
-    """Reads blocks through gpg, each one once."""
+    """Imports each distinct key block once."""
 
     def __init__(self, *, limits: SignatureLimits, folder: Path | None, lax_armor: bool) -> None:
         self._limits = limits
@@ -98,12 +98,11 @@ class KeyBlockReader:
         self._lock = threading.Lock()
 
     def read(self, armor: str, gpg_at: GpgAt, cancellation: Cancellation) -> KeyBlock:
-        """The block's keys, from memory when the same text was read before.
+        """Import a key block, or return the cached result.
 
-        Raises:
-            ToolError: gpg failed in a way that says nothing about the block.
-            NoAnswerError: gpg may not work any longer for this release; nothing is remembered of the block.
-            VerificationCancelledError: cancelled, also while waiting for another reader of the same block.
+        Raises ToolError if gpg fails for a reason unrelated to the block, NoAnswerError (without caching anything) if
+        the release's gpg time budget is exhausted, and VerificationCancelledError if cancelled, even while waiting for
+        another thread.
         """
         text = armor.encode("utf-8", "surrogatepass")
         if len(text) > self._limits.armor_bytes:
@@ -127,7 +126,7 @@ class KeyBlockReader:
             return self._entries.setdefault(digest, _Entry())
 
     def _forget(self, *, beyond: int, but: _Entry) -> None:
-        """Forget the blocks that were read first until the rest, `but` one, is small enough."""
+        """Evict the oldest entries other than `keep` until the cache fits in `max_bytes`."""
         with self._lock:
             sizes = {digest: entry.size for digest, entry in self._entries.items() if entry.block is not None}
             total = sum(sizes.values())
@@ -158,35 +157,39 @@ class KeyBlockReader:
             log = gpg_at(home).read_keys(data)
             if log.stopped:
                 return KeyBlock(armor=armor, defect=log.stopped)
-            accepted = {words[1] for words in log.values("IMPORT_OK") if len(words) > 1}
+            accepted = {fields[1] for fields in log.values("IMPORT_OK") if len(fields) > 1}
             if not accepted:
                 return KeyBlock(armor=armor, defect=self._refusal(log, gpg_at))
             keyring = next((home / name for name in _KEYRINGS if (home / name).exists()), None)
             if keyring is None:
                 raise ToolError("gpg stored the keys elsewhere than in its home", hint=_KEYBOXD_HINT)
-            kept = keyring.read_bytes()
-            listed = [
+            keyring_data = keyring.read_bytes()
+            imported = [
                 certificate
                 for certificate in read_certificates(log.data)
                 if certificate.primary.fingerprint in accepted
             ]
-            faults = tuple(
-                dict.fromkeys(fault for certificate in listed if (fault := client_fault(certificate, shape, kept)))
+            errors = tuple(
+                dict.fromkeys(
+                    error for certificate in imported if (error := client_fault(certificate, shape, keyring_data))
+                )
             )
-            usable = tuple(certificate for certificate in listed if not client_fault(certificate, shape, kept))
+            usable = tuple(
+                certificate for certificate in imported if not client_fault(certificate, shape, keyring_data)
+            )
             if not usable:
-                return KeyBlock(armor=armor, defect="; ".join(faults))
+                return KeyBlock(armor=armor, defect="; ".join(errors))
             return KeyBlock(
                 armor=armor,
                 certificates=usable,
                 shape=shape,
-                faults=faults,
-                keyring=kept,
+                faults=errors,
+                keyring=keyring_data,
                 keyring_name=keyring.name,
             )
 
     def _refusal(self, log: StatusLog, gpg_at: GpgAt) -> str:
-        """gpg's reason for importing nothing, from its counts: keys read, then keys without a user ID."""
+        """Explain why gpg imported nothing. The second IMPORT_RES field counts keys without a user ID."""
         counts = next(log.values("IMPORT_RES"), [])
         if counts[1:2] not in ([], ["0"]):
             return _NO_USER_ID
@@ -202,22 +205,22 @@ _KEYBOXD_HINT: Final = "Is `use-keyboxd` set in the common.conf of the whole sys
 
 
 def throwaway_home(folder: Path | None) -> AbstractContextManager[str]:
-    """A new folder that only this user may enter, gone with all that is in it at the end of the block."""
+    """Create a private temporary directory that is deleted when the context exits."""
     return tempfile.TemporaryDirectory(
         prefix="lockwarden-gpg-", dir=folder or temporary_folder(), ignore_cleanup_errors=True
     )
 
 
 def client_fault(certificate: Certificate, shape: BlockShape, kept: bytes) -> str:
-    """Why the clients would refuse a key that gpg accepts, or the empty string.
+    """Explain why `init` would reject a key that gpg accepts, or return an empty string.
 
-    gpg leaves out what is not validly signed and keeps the rest, in `kept`; the clients drop the whole key for it.
+    gpg drops invalidly signed components and stores the rest in the keyring `kept`. `init` rejects the whole key.
     """
     fingerprint = certificate.primary.fingerprint
     if fingerprint not in shape.keys:
         return "its packet holds more than a key"
-    if fault := shape.fault(fingerprint):
-        return fault
+    if error := shape.fault(fingerprint):
+        return error
     if not certificate.user_ids or not shape.keys[fingerprint].certified_user_ids:
         return _NO_USER_ID
     if shape.keys[fingerprint].certified_user_ids - set(certificate.user_ids):
@@ -228,8 +231,10 @@ def client_fault(certificate: Certificate, shape: BlockShape, kept: bytes) -> st
     unbound = next((subkey for subkey in shape.subkeys_of(fingerprint) if subkey not in accepted), "")
     if unbound:
         return f"subkey {unbound} is not validly signed by the key"
-    own = shape.keys[fingerprint]
-    wrong = (certificate.wrong_signature and not own.passed_over) or any(
-        packet.rest[-_NUMBER_BYTES:] not in kept for packet in own.certificates
+    primary = shape.keys[fingerprint]
+    has_bad_signature = (certificate.wrong_signature and not primary.passed_over) or any(
+        packet.rest[-_NUMBER_BYTES:] not in kept for packet in primary.certificates
     )
-    return "something that the key is to have signed about itself carries a wrong signature" if wrong else ""
+    return (
+        "something that the key is to have signed about itself carries a wrong signature" if has_bad_signature else ""
+    )

@@ -1,4 +1,4 @@
-"""gpg's machine-readable key listing (`--with-colons`), as values (GnuPG, doc/DETAILS)."""
+"""Parser for `gpg --with-colons` key listings, as specified in GnuPG's doc/DETAILS."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ _UID_FIELD: Final = 9
 """User ID or fingerprint."""
 _CAPABILITIES_FIELD: Final = 11
 _CLASS_FIELD: Final = 10
-"""Of a signature. Lines with fewer fields hold nothing of use here."""
+"""The signature class. Records with fewer fields are ignored."""
 _DIRECT: Final = b"1f"
-"""The class of a signature over the key alone, which the clients do not look at."""
+"""Terraform and OpenTofu ignore direct-key signatures."""
 _CURVE_FIELD: Final = 16
 _NAMES: Final = {"1": "rsa", "2": "rsa", "3": "rsa", "16": "elg", "17": "dsa", "20": "elg"}
 
 
 class KeyFacts(Struct, frozen=True, kw_only=True):
-    """One key or subkey as gpg lists it, apart from what depends on the present time."""
+    """The time-independent properties of a key or subkey in a gpg listing."""
 
     fingerprint: str
     algorithm: str
@@ -34,30 +34,30 @@ class KeyFacts(Struct, frozen=True, kw_only=True):
     expires: datetime | None
     revoked: bool
     may_sign: bool
-    """Its self-signature lets it sign documents; nothing is said of whether it has expired."""
+    """Whether the self-signature allows signing documents, regardless of expiry."""
     self_signed_at: datetime | None = None
     """The time of the newest self-signature that gpg verified."""
 
     def valid_at(self, moment: datetime) -> bool:
-        """Whether the key existed and had not expired at that time. Revocation is another question."""
+        """Check that the key existed and had not expired at `moment`. Does not check revocation."""
         return (self.created is None or self.created <= moment) and (self.expires is None or moment < self.expires)
 
 
 class Certificate(Struct, frozen=True, kw_only=True):
-    """A primary key with its user IDs and subkeys, as far as gpg accepted them."""
+    """A primary key with the user IDs and subkeys that gpg accepted."""
 
     primary: KeyFacts
     subkeys: tuple[KeyFacts, ...]
     user_ids: tuple[bytes, ...]
     valid_user_ids: int
-    """How many of them are not revoked."""
+    """The number of user IDs that are not revoked."""
     user_attributes: int
     wrong_signature: bool = False
-    """Whether gpg has kept a signature in the key's own name that does not fit what it is over."""
+    """Whether gpg retained a self-signature that fails verification."""
 
 
 class _Draft(Struct):
-    """A certificate in the making: records follow the `pub` record that they belong to."""
+    """Accumulates the records that follow a `pub` record."""
 
     keys: list[KeyFacts]
     user_ids: list[bytes]
@@ -78,25 +78,25 @@ class _Draft(Struct):
 
 
 def read_certificates(listing: bytes) -> tuple[Certificate, ...]:
-    """The certificates of a listing, in its order. Records of other kinds are passed over."""
-    return tuple(draft.finish() for draft in _drafts(listing))
+    """Parse the certificates in a listing in order, skipping other record types."""
+    return tuple(builder.finish() for builder in _drafts(listing))
 
 
 def _drafts(listing: bytes) -> Iterator[_Draft]:
-    draft: _Draft | None = None
+    builder: _Draft | None = None
     for line in listing.split(b"\n"):
         fields = line.split(b":")
         if len(fields) <= _CLASS_FIELD:
             continue
         kind = fields[0]
         if kind == b"pub":
-            if draft is not None:
-                yield draft
-            draft = _Draft(keys=[_key(fields)], user_ids=[])
-        elif draft is not None:
-            _add(draft, kind, fields)
-    if draft is not None:
-        yield draft
+            if builder is not None:
+                yield builder
+            builder = _Draft(keys=[_key(fields)], user_ids=[])
+        elif builder is not None:
+            _add(builder, kind, fields)
+    if builder is not None:
+        yield builder
 
 
 def _add(draft: _Draft, kind: bytes, fields: list[bytes]) -> None:
@@ -134,7 +134,7 @@ def _key(fields: list[bytes]) -> KeyFacts:
 
 
 def read_time(text: str) -> datetime | None:
-    """A moment as gpg writes it: seconds since 1970, or ISO 8601; None for none, zero or what is neither."""
+    """Parse a gpg timestamp (Unix time or ISO 8601). Returns None if it is empty, zero or invalid."""
     try:
         if "T" in text:
             return datetime.strptime(text, "%Y%m%dT%H%M%S").replace(tzinfo=UTC)
@@ -147,8 +147,8 @@ def read_time(text: str) -> datetime | None:
 def _unescape(value: bytes) -> bytes:
     """Undo the C-style escapes that gpg uses for control characters, colons and backslashes."""
 
-    def plain(match: re.Match[bytes]) -> bytes:
+    def decode_escape(match: re.Match[bytes]) -> bytes:
         digits, short = match.groups()
         return bytes([int(digits, 16)]) if digits else _SHORT_ESCAPES[short]
 
-    return _ESCAPE.sub(plain, value)
+    return _ESCAPE.sub(decode_escape, value)

@@ -1,4 +1,4 @@
-"""A detached signature file, as the clients' Go library reads it: packet by packet, from the front."""
+"""Parses a detached signature file packet by packet, as Terraform and OpenTofu do."""
 
 from __future__ import annotations
 
@@ -12,38 +12,36 @@ from lockwarden.core.signatures.packets import MalformedPacketError, Packet, Tag
 from lockwarden.core.signatures.signature_packets import SignaturePacket, read_signature, why_unread
 
 _FIRST_IGNORABLE_TAG: Final = 40
-"""RFC 9580, section 4.3: packets with this tag or a higher one are passed over where they are unknown."""
+"""Unknown packets with this tag or higher are skipped (RFC 9580, section 4.3)."""
 
 
 class DetachedSignatures(Struct, frozen=True, kw_only=True):
-    """What a signature file holds."""
-
     readable: tuple[SignaturePacket, ...] = ()
-    """The signatures that the clients look at, in order."""
+    """The signatures that `init` considers, in order."""
     defect: str = ""
-    """Why nothing can be read after those; empty when the file simply ends."""
+    """The error that ended parsing. Empty if the whole file was read."""
     skipped: tuple[str, ...] = ()
-    """Why the clients pass over other signatures in it, one sentence part each."""
+    """The reason for each signature that `init` skips."""
     issuers: tuple[str, ...] = ()
-    """All makers that are named, skipped signatures included: fingerprints, or key IDs where there is no more."""
+    """The fingerprint, or failing that the key ID, of each issuer, including those of skipped signatures."""
     digest_algorithms: tuple[str, ...] = ()
-    """The digests of all signatures, skipped ones included."""
+    """The digest algorithms of all signatures, including skipped ones."""
 
 
 def read_detached(data: bytes) -> DetachedSignatures:
-    """Read a signature file. Never raises: what cannot be read is said in the result.
+    """Parse a signature file, reporting errors in the result instead of raising.
 
-    An armoured file is a defect, since the clients read only binary ones; its issuers are named all the same.
+    An armoured file is an error because `init` reads only binary signatures, but its issuers are still listed.
     """
     kind = armor_kind(data) if data[:1] and not data[0] & 0x80 else ""
     if kind == SIGNED_MESSAGE:
         return DetachedSignatures(defect="it is a clear-signed document, not a detached signature")
     if kind:
-        inside = _read(_armored(data))
+        signatures = _read(_armored(data))
         return DetachedSignatures(
             defect="it is ASCII-armoured, and the clients read only binary signatures",
-            issuers=inside.issuers,
-            digest_algorithms=inside.digest_algorithms,
+            issuers=signatures.issuers,
+            digest_algorithms=signatures.digest_algorithms,
         )
     return _read(data)
 
@@ -56,20 +54,20 @@ def _armored(data: bytes) -> bytes:
 
 
 def _read(data: bytes) -> DetachedSignatures:
-    found: list[SignaturePacket] = []
+    signatures: list[SignaturePacket] = []
     defect = ""
     try:
         for signature in _signatures(data):
-            found.append(signature)  # noqa: PERF402 - what came before a malformed packet has to stay
+            signatures.append(signature)  # noqa: PERF402 - keep the signatures that precede a malformed packet
     except MalformedPacketError as error:
         defect = str(error)
-    reasons = [why_unread(signature) for signature in found]
+    reasons = [why_unread(signature) for signature in signatures]
     return DetachedSignatures(
-        readable=tuple(signature for signature, reason in zip(found, reasons, strict=True) if not reason),
+        readable=tuple(signature for signature, reason in zip(signatures, reasons, strict=True) if not reason),
         defect=defect,
         skipped=tuple(reason for reason in reasons if reason),
-        issuers=tuple(dict.fromkeys(name for packet in found if (name := packet.fingerprint or packet.key_id))),
-        digest_algorithms=tuple(packet.digest for packet in found if packet.digest),
+        issuers=tuple(dict.fromkeys(name for packet in signatures if (name := packet.fingerprint or packet.key_id))),
+        digest_algorithms=tuple(packet.digest for packet in signatures if packet.digest),
     )
 
 

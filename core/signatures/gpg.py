@@ -1,7 +1,7 @@
-"""python-gnupg with bounds: a private home, no helpers, no options file, limited time and output.
+"""Runs gpg with a private home directory, no daemons or configuration, and limits on time and output.
 
-python-gnupg builds the command line and feeds gpg; this subclass replaces how the process is started and read, because
-the library waits for ever, keeps everything that gpg prints, and mixes messages for people with status lines.
+python-gnupg builds the command line and writes the input. Process handling is overridden because the library has no
+timeout or output limit and mixes log messages with status lines.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _SLACK: Final = 0.05
 _STATUS_PREFIX: Final = b"[GNUPG:] "
 
 _OPTIONS: Final = (
-    "--no-options",  # whatever a gpg.conf says
+    "--no-options",  # ignore gpg.conf
     "--no-autostart",  # no gpg-agent, no keyboxd
     "--disable-dirmngr",
     "--no-auto-key-retrieve",
@@ -40,15 +40,15 @@ _OPTIONS: Final = (
     "--no-random-seed-file",
     "--no-auto-check-trustdb",
     "--no-allow-non-selfsigned-uid",  # some distributions allow them by default
-    "--lock-never",  # nobody else knows the home
-    "--ignore-time-conflict",  # a key newer than its signature is a fact to report, not an error
+    "--lock-never",  # no other process uses this home directory
+    "--ignore-time-conflict",  # a key newer than its signature is reported, not rejected
     "--display-charset=utf-8",
-    "--logger-file=/dev/null",  # messages for people: never read
+    "--logger-file=/dev/null",  # only status lines are parsed
 )
 
 
 class Cancellation:
-    """Ends the gpg process of one verification from another thread."""
+    """Lets another thread cancel a verification by killing its gpg process."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -56,29 +56,29 @@ class Cancellation:
         self.cancelled = False
 
     def cancel(self) -> None:
-        """Kill the process that runs now, if any, and let no further one start."""
+        """Kill the current process and any that is attached later."""
         with self._lock:
             self.cancelled = True
             if self._process is not None:
                 kill_group(self._process)
 
     def attach(self, process: subprocess.Popen[bytes]) -> None:
-        """The process that a cancellation has to kill from now on."""
+        """Register the process to kill on cancellation."""
         with self._lock:
             self._process = process
             if self.cancelled:
                 kill_group(process)
 
     def detach(self) -> None:
-        """The process has ended and was waited for."""
+        """Unregister the process after it has been reaped."""
         with self._lock:
             self._process = None
 
 
 def kill_group(process: subprocess.Popen[bytes]) -> None:
-    """Kill a process that leads its own group, with all that it started; one that is gone already stays so.
+    """Kill a process group, ignoring one that has already exited.
 
-    While another thread waits for the process, nobody else can know whether it has ended.
+    `poll` cannot detect the exit while another thread is waiting for the process.
     """
     if process.poll() is None:
         with contextlib.suppress(ProcessLookupError):
@@ -86,17 +86,17 @@ def kill_group(process: subprocess.Popen[bytes]) -> None:
 
 
 def _new_log(gpg: BoundedGpg) -> StatusLog:
-    """Where python-gnupg puts the status lines of the run that it starts."""
+    """Create the result object that python-gnupg uses for the next run."""
     gpg.log = StatusLog()
     return gpg.log
 
 
 class VerificationCancelledError(Exception):
-    """The caller no longer waits for the result; gpg was killed."""
+    """The caller cancelled the verification, and gpg was killed."""
 
 
 class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
-    """gpg in one throw-away home. The first one asks gpg for its version; `at` makes the others from it."""
+    """gpg bound to a temporary home directory. Use `at` to make copies without repeating the version check."""
 
     result_map: ClassVar = {**gnupg.GPG.result_map, "import": _new_log, "verify": _new_log}
 
@@ -116,42 +116,42 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
             raise ToolError(f"{program} is not GnuPG 2.2 or newer", hint=INSTALL_HINT)
 
     def at(self, home: Path, *, now: int, cancellation: Cancellation, allowance: Allowance) -> BoundedGpg:
-        """The same gpg in another home, at a stated time (seconds since 1970), whose time `allowance` pays for."""
-        other = copy.copy(self)
-        other.gnupghome = str(home)
-        other.env = _environment(home)
-        other.options = [*_OPTIONS, f"--faked-system-time={now}!"]
-        other._cancellation = cancellation
-        other._allowance = allowance
-        return other
+        """Return a copy that uses `home`, fixes the clock at Unix time `now` and charges its run time to `allowance`."""
+        clone = copy.copy(self)
+        clone.gnupghome = str(home)
+        clone.env = _environment(home)
+        clone.options = [*_OPTIONS, f"--faked-system-time={now}!"]
+        clone._cancellation = cancellation
+        clone._allowance = allowance
+        return clone
 
     def read_keys(self, keys: bytes) -> StatusLog:
-        """Import binary key packets into the home. The log's data is gpg's listing of them, each signature checked.
+        """Import binary key packets. The log's data is gpg's key listing with signature check results.
 
-        Signatures by others are dropped unread: they can be many, and no client looks at them.
+        Third-party certifications are dropped, because there can be many and `init` ignores them.
         """
         options = ["--trust-model=direct", "--import-options=import-show,self-sigs-only", "--with-sig-check"]
         return self._run(lambda: self.import_keys(keys, extra_args=options))
 
     def check(self, *, signature: bytes, document: Path) -> StatusLog:
-        """Verify a detached signature over a file against the keys in the home."""
+        """Verify a detached signature against the imported keys."""
         options = ["--trust-model=always", "-", str(document)]
         return self._run(lambda: self.verify(signature, extra_args=options))
 
     def _run(self, run: Callable[[], object]) -> StatusLog:
-        """Raises NoAnswerError when the allowance for gpg is spent, before the run or in it."""
+        """Run gpg. Raises NoAnswerError if the time budget is exhausted before or during the run."""
         self.log = StatusLog()
         if self._allowance.gpg_seconds_left <= 0:
             raise self._allowance.gpg_spent()
-        begin = time.monotonic()
+        started = time.monotonic()
         try:
             run()
         except OSError as error:
-            # With an exit code, gpg ended before it had read all its input, and its status lines say why.
+            # If there is an exit code, gpg exited before reading all input, and its status lines explain why.
             if self.log.returncode is None:
                 raise ToolError(f"{self.gpgbinary} cannot be started", hint=INSTALL_HINT) from error
         finally:
-            self._allowance.charge_gpg(time.monotonic() - begin)
+            self._allowance.charge_gpg(time.monotonic() - started)
         if self._cancellation.cancelled:
             raise VerificationCancelledError
         if self.log.stopped and self._allowance.gpg_seconds_left <= 0:
@@ -179,7 +179,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         stdin: IO[bytes] | None = None,
     ) -> int:
         pipes = [pipe for pipe in (process.stdout, process.stderr) if pipe is not None]
-        # Beyond what is left by a little, so that a run that was cut for it has spent all.
+        # Overshoot slightly, so that a run stopped by the budget always exhausts it.
         seconds = min(self._limits.seconds, max(self._allowance.gpg_seconds_left, 0) + _SLACK)
         deadline = time.monotonic() + seconds
         try:
@@ -207,16 +207,16 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
     def _drain(
         self, stdout: IO[bytes], stderr: IO[bytes], *, result: StatusLog, deadline: float
     ) -> tuple[bytes, bytes]:
-        """Read both streams to their ends, or until a limit; then `result.stopped` names it."""
-        most = self._limits.output_bytes
-        (data, messages), stop = drained((Stream(stdout, most), Stream(stderr, most)), deadline=deadline)
+        """Read both streams until EOF or a limit, which is then described in `result.stopped`."""
+        max_bytes = self._limits.output_bytes
+        (data, messages), stop = drained((Stream(stdout, max_bytes), Stream(stderr, max_bytes)), deadline=deadline)
         if stop is Stop.TIME:
             result.stopped = f"gpg needed more than {self._limits.seconds:g} seconds"
         elif stop is Stop.SIZE:
-            result.stopped = f"gpg printed more than {most} bytes"
+            result.stopped = f"gpg printed more than {max_bytes} bytes"
         return data, messages
 
 
 def _environment(home: Path) -> dict[str, str]:
-    """All that gpg gets to know: nothing of the operator's environment, least of all their GNUPGHOME."""
+    """Build a minimal environment that inherits nothing from the user, especially not GNUPGHOME."""
     return {"HOME": str(home), "GNUPGHOME": str(home), "LC_ALL": "C", "TZ": "UTC"}

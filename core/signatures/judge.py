@@ -1,7 +1,6 @@
-"""From gpg's status lines and the facts about a key to one judgement. Pure.
+"""Evaluates a signature from gpg's status lines and the key's metadata, without I/O.
 
-The order of the questions is the clients': first whether the signature is right at all, then revocation, then the key's
-expiry, then the signature's own.
+Checks run in the same order as in `init`: cryptographic validity, revocation, key expiry, signature expiry.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ _CHECKED_VERSION: Final = 4
 
 
 class DecidingSignature(Struct, frozen=True, kw_only=True):
-    """The signature that decides for one block, and the key in the block that it names."""
+    """The signature selected for a key block, and its issuing key."""
 
     signature: SignaturePacket
     certificate: Certificate
@@ -34,24 +33,24 @@ class DecidingSignature(Struct, frozen=True, kw_only=True):
 
 
 class Undecided(Struct, frozen=True, kw_only=True):
-    """No signature in the file is to be checked against this block."""
+    """No signature in the file can be checked against this key block."""
 
     state: SignatureState
     detail: str
 
 
 def choose(signatures: DetachedSignatures, block: KeyBlock) -> DecidingSignature | Undecided:
-    """The first signature whose maker is in the block and may sign, as the clients choose it; others do not count."""
+    """Select the first signature issued by a signing key in the block. Like `init`, ignore the others."""
     reasons = list(signatures.skipped)
     for signature in signatures.readable:
         if not signature.key_id:
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail="it does not name the key that made it")
-        holder = block.holder(signature.key_id)
-        if holder is None:
+        issuer = block.holder(signature.key_id)
+        if issuer is None:
             if signature.version != _CHECKED_VERSION:
                 reasons.append(f"a signature of version {signature.version} is not read")
             continue
-        certificate, key = holder
+        certificate, key = issuer
         if signature.version != _CHECKED_VERSION:
             detail = f"it is of version {signature.version}, and names a key of another version"
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail=detail)
@@ -78,18 +77,18 @@ def judge(
     now: datetime,
     limits: SignatureLimits,
 ) -> KeyJudgement:
-    """What gpg's check of the candidate means, at `now`."""
+    """Interpret gpg's verification of the selected signature as of `now`."""
     valid = _valid_signature(log, candidate)
     signed_at = candidate.signature.created or (valid.signed_at if valid else None)
     state, detail = _state(candidate, log, valid, block, now)
     primary, key = candidate.certificate.primary, candidate.key
-    found = candidate.certificate
-    others = (certificate for certificate in block.certificates if certificate is not found)
+    issuer = candidate.certificate
+    others = (certificate for certificate in block.certificates if certificate is not issuer)
     expiry = candidate.signature.expires
     return KeyJudgement(
         position=position,
         state=state,
-        keys=tuple(key_seen(certificate, block, now=now, limits=limits) for certificate in (found, *others)),
+        keys=tuple(key_seen(certificate, block, now=now, limits=limits) for certificate in (issuer, *others)),
         fingerprint=primary.fingerprint,
         signing_fingerprint=key.fingerprint,
         signed_at=signed_at,
@@ -112,21 +111,21 @@ def _is_signed_after_expiry(candidate: DecidingSignature, signed_at: datetime | 
 
 
 class _ValidSignature(Struct, frozen=True, kw_only=True):
-    """gpg's word that the signature is right, whatever else is wrong with the key."""
+    """A signature that gpg found cryptographically valid. Its key may still be expired or revoked."""
 
     signed_at: datetime | None
     expires: datetime | None
 
 
 def _valid_signature(log: StatusLog, candidate: DecidingSignature) -> _ValidSignature | None:
-    """The VALIDSIG line, if it speaks of the key that was chosen."""
-    for words in log.values("VALIDSIG"):
+    """Parse the VALIDSIG line for the selected key, if there is one."""
+    for fields in log.values("VALIDSIG"):
         if (
-            len(words) >= 10
-            and words[0] == candidate.key.fingerprint
-            and words[9] == candidate.certificate.primary.fingerprint
+            len(fields) >= 10
+            and fields[0] == candidate.key.fingerprint
+            and fields[9] == candidate.certificate.primary.fingerprint
         ):
-            return _ValidSignature(signed_at=read_time(words[2]), expires=read_time(words[3]))
+            return _ValidSignature(signed_at=read_time(fields[2]), expires=read_time(fields[3]))
     return None
 
 
@@ -147,19 +146,19 @@ def _state(
         return SignatureState.EXPIRED_KEY, ""
     if stale := _stale(candidate, block, now):
         return SignatureState.EXPIRED_SIGNATURE, stale
-    claimed = candidate.signature
-    if any(each is not None and each > now for each in (valid.signed_at, claimed.created)):
+    packet = candidate.signature
+    if any(timestamp is not None and timestamp > now for timestamp in (valid.signed_at, packet.created)):
         return SignatureState.EXPIRED_SIGNATURE, "the signature claims to be from the future"
-    ends = min((each for each in (valid.expires, claimed.expires) if each is not None), default=None)
-    if log.has("EXPSIG") or (ends is not None and ends <= now):
-        return SignatureState.EXPIRED_SIGNATURE, f"the signature expired on {ends:%Y-%m-%d}" if ends else ""
+    expires = min((timestamp for timestamp in (valid.expires, packet.expires) if timestamp is not None), default=None)
+    if log.has("EXPSIG") or (expires is not None and expires <= now):
+        return SignatureState.EXPIRED_SIGNATURE, f"the signature expired on {expires:%Y-%m-%d}" if expires else ""
     if not log.has("GOODSIG"):
         return SignatureState.BAD, "gpg does not call it good"
     return SignatureState.GOOD, _oddity(candidate, valid)
 
 
 def _refused(log: StatusLog, signature: SignaturePacket) -> tuple[SignatureState, str]:
-    """gpg found the signature wrong, or could not tell; never called when it found it right."""
+    """Classify a signature that gpg rejected or could not check."""
     if log.has("BADSIG"):
         if (unknown := unknown_to_gpg(signature)) is not None:
             return SignatureState.UNDECODABLE_SIGNATURE, f"gpg does not know its critical subpacket {unknown}"
@@ -168,7 +167,7 @@ def _refused(log: StatusLog, signature: SignaturePacket) -> tuple[SignatureState
         return SignatureState.BAD, "it contradicts itself about the key that made it"
     if log.has("NODATA", "UNEXPECTED"):
         return SignatureState.UNDECODABLE_SIGNATURE, "gpg cannot read the signature"
-    code = next((words[5] for words in log.values("ERRSIG") if len(words) > 5), "")
+    code = next((fields[5] for fields in log.values("ERRSIG") if len(fields) > 5), "")
     return (
         SignatureState.UNDECODABLE_SIGNATURE,
         f"gpg cannot check it (error {code})" if code else "gpg cannot check it",
@@ -196,10 +195,10 @@ def _expiry(candidate: DecidingSignature, now: datetime) -> str:
 
 
 def _stale(candidate: DecidingSignature, block: KeyBlock, now: datetime) -> str:
-    """The clients ask of what the key signed about itself whether it has expired; gpg takes an older one instead."""
+    """Check the dates of self-signatures as `init` does. gpg falls back to an older self-signature instead."""
     for name, key in _named_keys(candidate):
-        own = block.own_signature(key.fingerprint)
-        for packet in () if own is None else (own, embedded(own)):
+        self_signature = block.own_signature(key.fingerprint)
+        for packet in () if self_signature is None else (self_signature, embedded(self_signature)):
             if packet is not None and packet.expires is not None and packet.expires <= now:
                 return f"what says of {name} that it may sign expired on {packet.expires:%Y-%m-%d}"
             if packet is not None and packet.created is not None and packet.created > now:

@@ -1,7 +1,7 @@
-"""The shape of a key block: what the clients' library looks at and gpg does not report.
+"""Inspects the packet structure of a key block for details that `init` checks and gpg does not report.
 
-The clients refuse a whole key for faults of structure that gpg mends, and use a key only for what its own signatures
-declare. Signatures are not checked here; gpg does that.
+Terraform and OpenTofu reject a whole key for structural errors that gpg repairs, and enforce the usage flags in
+self-signatures. Cryptographic verification is left to gpg.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ from lockwarden.core.signatures.signature_subpackets import SubpacketType
 
 _MAY_SIGN: Final = 0x02
 _READ_IN_PARTS: Final = frozenset({8, 9, 11, 18, 20})
-"""Tags of compressed, encrypted and literal data, of which the clients' library reads the beginning alone."""
+"""Compressed, encrypted and literal data packets, of which Go's OpenPGP library reads only the header."""
 _UNKNOWN_AND_CRITICAL: Final = frozenset({0, 15, 16, 19, *range(22, 40)})
-"""Tags that may not be passed over by who does not know them, as OpenTofu does not (RFC 9580, section 4.3)."""
+"""Critical packet tags that OpenTofu does not recognise and must not skip (RFC 9580, section 4.3)."""
 _CERTIFICATIONS: Final = frozenset({0x10, 0x11, 0x12, 0x13})
 _BINDING: Final = 0x18
-"""Signature types (RFC 9580, section 5.2.1), as are those below."""
+"""This and the following are signature types (RFC 9580, section 5.2.1)."""
 _REVOKES_KEY: Final = 0x20
 _REVOKES_SUBKEY: Final = 0x28
 _REVOKES_CERTIFICATION: Final = 0x30
@@ -33,89 +33,85 @@ _REASONS: Final = {1: "superseded", 2: "compromised", 3: "no longer used", 32: "
 
 
 class KeyShape(Struct, frozen=True, kw_only=True):
-    """What the packets say of one key or subkey."""
+    """The unverified structure of a key or subkey."""
 
     primary: str
-    """Fingerprint of the primary key that it belongs to; its own when it is one."""
+    """The fingerprint of the primary key, which may be this key."""
     own: SignaturePacket | None = None
-    """The self-signature that counts for the clients: the newest of their main user ID, or of a subkey's binding."""
+    """The self-signature that `init` uses: the newest on the primary user ID, or the newest subkey binding."""
     main_revoked: bool = False
-    """Whether its main user ID carries a revocation in its name, which no later signature heals for the clients."""
+    """Whether the primary user ID is revoked. For `init`, a later self-signature does not undo this."""
     certificates: tuple[SignaturePacket, ...] = ()
-    """What the key signed about itself, as far as nothing newer makes gpg forget it (primary keys only)."""
+    """The self-signatures that gpg does not discard as superseded (primary keys only)."""
     revocation: str = ""
-    """The reason that a revocation gives, in a word or two; gpg decides whether the revocation counts."""
+    """The stated revocation reason. gpg decides whether the revocation is valid."""
     fault: str = ""
-    """Why the clients would refuse the whole key (primary keys only)."""
+    """Why `init` would reject the whole key (primary keys only)."""
     user_ids: int = 0
     certified_user_ids: frozenset[bytes] = frozenset()
-    """Those of them that carry a signature which names the key itself as its maker."""
+    """The user IDs that have a self-signature."""
     user_attributes: int = 0
     passed_over: bool = False
-    """Whether the clients pass over a signature behind it, which may be what gpg calls wrong (primary keys only)."""
+    """Whether `init` skips one of the key's signatures, which may be one that gpg finds bad (primary keys only)."""
 
     @property
     def may_sign(self) -> bool:
-        """Whether the signature that counts says that the key is for signing; the clients ask for that."""
+        """Whether the effective self-signature sets the signing flag, as `init` requires."""
         return self.own is not None and bool(_flags(self.own) & _MAY_SIGN)
 
 
 class BlockShape(Struct, frozen=True, kw_only=True):
-    """What a block of keys consists of."""
+    """The unverified structure of a key block."""
 
     holds_secret_keys: bool
     keys: Mapping[str, KeyShape]
-    """By fingerprint, primary keys and subkeys, version 4 only."""
+    """Version 4 primary keys and subkeys, by fingerprint."""
 
     def fault(self, fingerprint: str) -> str:
-        """Why the clients would refuse the whole primary key, or the empty string."""
+        """Return the reason `init` would reject a primary key, or an empty string."""
         shape = self.keys.get(fingerprint)
         return shape.fault if shape else ""
 
     def subkeys_of(self, fingerprint: str) -> Iterator[str]:
-        """Fingerprints of the subkeys that follow a primary key, bound to it or not."""
+        """Yield the fingerprints of the subkeys that follow a primary key, including unbound ones."""
         return (name for name, shape in self.keys.items() if shape.primary == fingerprint and name != fingerprint)
 
 
 def inspect_key_block(data: bytes) -> BlockShape:
-    """Walk through a decoded key block.
-
-    Raises:
-        MalformedPacketError: the bytes are not whole packets, or not keys.
-    """
-    reader = _Reader()
+    """Parse a decoded key block. Raises MalformedPacketError if it is truncated or contains no keys."""
+    parser = _Reader()
     for packet in read_packets(data):
-        reader.take(packet)
-    if not reader.saw_key:
+        parser.take(packet)
+    if not parser.saw_key:
         raise MalformedPacketError("there is no key in it")
     return BlockShape(
-        holds_secret_keys=reader.holds_secret_keys,
-        keys=MappingProxyType({fingerprint: draft.freeze() for fingerprint, draft in reader.keys.items()}),
+        holds_secret_keys=parser.holds_secret_keys,
+        keys=MappingProxyType({fingerprint: builder.freeze() for fingerprint, builder in parser.keys.items()}),
     )
 
 
 class _Identity(Struct):
-    """A user ID in the making."""
+    """The signatures collected for one user ID."""
 
     own: SignaturePacket | None = None
     revocations: int = 0
 
     @property
     def order(self) -> tuple[int, bool, float]:
-        """The clients' main user ID comes first: the least revoked, then one that says so, then the newest."""
+        """Sorts the primary user ID first, as in Go: fewest revocations, then flagged as primary, then newest."""
         created = self.own.created if self.own is not None else None
         return self.revocations, not _is_primary(self.own), -created.timestamp() if created is not None else 0.0
 
 
 class _Draft(Struct):
-    """A `KeyShape` in the making."""
+    """A mutable `KeyShape`."""
 
     primary: str
     identities: dict[bytes, _Identity] = msgspec.field(default_factory=dict)
     own: SignaturePacket | None = None
     certificates: list[SignaturePacket] = msgspec.field(default_factory=list)
     newest: dict[tuple[str, int], SignaturePacket] = msgspec.field(default_factory=dict)
-    """Of each subkey, the newest signature of each type."""
+    """The newest signature for each (subkey, signature type) pair."""
     revocation: str = ""
     fault: str = ""
     user_ids: int = 0
@@ -154,7 +150,6 @@ class _Reader:
         self._after: int = 0
 
     def take(self, packet: Packet) -> None:
-        """Read the next packet of the block."""
         match packet.tag:
             case Tag.SECRET_KEY | Tag.SECRET_SUBKEY:
                 self.holds_secret_keys = self.saw_key = True
@@ -198,15 +193,15 @@ class _Reader:
         if signature.version != 4 or why_unread(signature):
             primary.passed_over = True
             return
-        own = _names(signature, primary.primary)
+        is_self_signature = _names(signature, primary.primary)
         match self._after:
-            case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY and own:
+            case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY and is_self_signature:
                 primary.revocation = primary.revocation or _reason(signature)
                 primary.certificates.append(signature)
             case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY:
                 primary.fault = "it is revoked by another key"
             case Tag.USER_ID:
-                self._on_user_id(signature, primary, own=own)
+                self._on_user_id(signature, primary, own=is_self_signature)
             case Tag.PUBLIC_SUBKEY if self._subkey is not None:
                 self._on_subkey(signature, primary, self._subkey)
             case _:
@@ -233,20 +228,20 @@ class _Reader:
             case kind if kind == _REVOKES_SUBKEY:
                 subkey.revocation = subkey.revocation or _reason(signature)
             case kind if kind == _BINDING:
-                subkey.own, back = _newer(subkey.own, signature), embedded(signature)
-                if _flags(signature) & _MAY_SIGN and back is None:
+                subkey.own, back_signature = _newer(subkey.own, signature), embedded(signature)
+                if _flags(signature) & _MAY_SIGN and back_signature is None:
                     primary.fault = "a signing subkey has not signed the primary key (no cross-certification)"
             case _:
                 primary.fault = "a subkey has a signature of a wrong type"
                 return
         if not _names(signature, primary.primary):
             primary.fault = primary.fault or "a subkey has a signature by another key"
-        place = (self._subkey_name, signature.kind)
-        primary.newest[place] = _newer(primary.newest.get(place), signature)
+        slot = (self._subkey_name, signature.kind)
+        primary.newest[slot] = _newer(primary.newest.get(slot), signature)
 
 
 def _fingerprint(body: bytes) -> str:
-    """The fingerprint of a version 4 key packet, or the empty string for another version (RFC 4880, section 12.2)."""
+    """Compute a version 4 fingerprint (RFC 4880, section 12.2). Returns an empty string for other versions."""
     if not body or body[0] != 4 or len(body) > 0xFFFF:
         return ""
     framed = b"\x99" + len(body).to_bytes(2, "big") + body
@@ -254,36 +249,38 @@ def _fingerprint(body: bytes) -> str:
 
 
 def _flags(signature: SignaturePacket) -> int:
-    """The first octets of the key flags that the signature covers, together; 0 when it declares none."""
-    found = 0
+    """Combine the first octets of all hashed key flags subpackets."""
+    flags = 0
     for subpacket in signature.subpackets:
         if subpacket.kind == SubpacketType.KEY_FLAGS and subpacket.hashed:
-            found |= subpacket.body[0]
-    return found
+            flags |= subpacket.body[0]
+    return flags
 
 
 def _is_primary(signature: SignaturePacket | None) -> bool:
     subpackets = () if signature is None else signature.subpackets
-    said = [
+    flags = [
         subpacket.body
         for subpacket in subpackets
         if subpacket.kind == SubpacketType.PRIMARY_USER_ID and subpacket.hashed
     ]
-    return bool(said) and said[-1] > b"\0"
+    return bool(flags) and flags[-1] > b"\0"
 
 
 def _newer(known: SignaturePacket | None, signature: SignaturePacket) -> SignaturePacket:
-    """Of two that were made in the same second the first counts."""
+    """Return the newer signature, keeping `current` on a tie."""
     if known is None or known.created is None or signature.created is None:
         return signature
     return signature if signature.created > known.created else known
 
 
 def _names(signature: SignaturePacket, fingerprint: str) -> bool:
-    """Whether a signature names the key as its maker. As for the clients, a fingerprint weighs more than a key ID."""
-    named = [subpacket.body for subpacket in signature.subpackets if subpacket.kind == SubpacketType.ISSUER_FINGERPRINT]
-    if named:
-        return named[-1][1:].hex().upper() == fingerprint
+    """Check a signature's claimed issuer. As in Go, a fingerprint takes precedence over a key ID."""
+    issuers = [
+        subpacket.body for subpacket in signature.subpackets if subpacket.kind == SubpacketType.ISSUER_FINGERPRINT
+    ]
+    if issuers:
+        return issuers[-1][1:].hex().upper() == fingerprint
     return signature.key_id != "" and fingerprint.endswith(signature.key_id)
 
 

@@ -1,7 +1,6 @@
-"""OpenPGP packets: bytes split into whole packets, of whatever kind.
+"""A strict, bounded reader for OpenPGP packet framing (RFC 4880, section 4.2).
 
-Nothing here checks a signature. The reader is strict and bounded, and raises `MalformedPacketError` alone. Format:
-RFC 4880, section 4.2; what is in a signature, `signature_packets` reads.
+It does not verify signatures and raises only `MalformedPacketError`. See `signature_packets` for signature contents.
 """
 
 from __future__ import annotations
@@ -13,15 +12,15 @@ from typing import Final
 from msgspec import Struct
 
 MAX_PACKETS: Final = 20_000
-"""More packets than this in one file or key block are refused."""
+"""Maximum packets per file or key block."""
 
 
 class MalformedPacketError(Exception):
-    """The bytes are not whole OpenPGP packets of the kinds read here; the text says why in a few words."""
+    """An OpenPGP packet is malformed or unsupported."""
 
 
 class Tag(IntEnum):
-    """The kinds of packets that matter here."""
+    """The packet types that Lockwarden inspects."""
 
     SIGNATURE = 2
     SECRET_KEY = 5
@@ -35,20 +34,14 @@ class Tag(IntEnum):
 
 
 class Packet(Struct, frozen=True, kw_only=True):
-    """One packet of any kind."""
-
     tag: int
     body: bytes
     raw: bytes
-    """Header and body, exactly as found."""
+    """The original header and body."""
 
 
 def read_packets(data: bytes) -> Iterator[Packet]:
-    """Split bytes into packets, in order.
-
-    Raises:
-        MalformedPacketError: at the first byte that cannot start or continue a packet; packets before it were yielded.
-    """
+    """Yield packets in order. Raises MalformedPacketError on reaching an invalid one."""
     position = 0
     count = 0
     while position < len(data):
@@ -64,7 +57,7 @@ def read_packets(data: bytes) -> Iterator[Packet]:
 
 
 def _header(data: bytes, position: int) -> tuple[int, int, int]:
-    """The tag, the place of the body and its length in bytes."""
+    """Return a packet's tag, body offset and body length."""
     first = data[position]
     if not first & 0x80:
         raise MalformedPacketError("these are not OpenPGP packets")
@@ -79,7 +72,7 @@ def _header(data: bytes, position: int) -> tuple[int, int, int]:
 
 
 def _new_length(data: bytes, position: int) -> tuple[int, int]:
-    """The length in the newer packet format, and the place after it."""
+    """Return a new-format packet length and the offset after it."""
     first = number_at(data, position, 1)
     if first < 192:
         return first, position + 1
@@ -91,7 +84,7 @@ def _new_length(data: bytes, position: int) -> tuple[int, int]:
 
 
 def number_at(data: bytes, position: int, size: int) -> int:
-    """The number in so many bytes. Raises MalformedPacketError where they end before it does."""
+    """Read a big-endian integer of `size` bytes. Raises MalformedPacketError if the data is too short."""
     if position + size > len(data):
         raise MalformedPacketError("the last packet is cut short")
     return int.from_bytes(data[position : position + size], "big")

@@ -1,4 +1,4 @@
-"""The facts of an offered key for people and reports, cut to the limits."""
+"""Summarises a signing key for display and reports."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from lockwarden.core.values.signing_keys import KeySeen, KeyState, KeyValidity
 
 
 def key_seen(certificate: Certificate, block: KeyBlock, *, now: datetime, limits: SignatureLimits) -> KeySeen:
-    """The facts of one key. What was cut or left out is said in its notes; text from the key stays exactly as it is."""
+    """Describe a key, noting anything truncated or omitted. Text from the key is not escaped."""
     primary = certificate.primary
-    shown, notes = _user_ids(certificate, limits)
+    user_ids, notes = _user_ids(certificate, limits)
     return KeySeen(
         fingerprint=primary.fingerprint,
         key_id=primary.fingerprint[-16:],
-        user_ids=shown,
+        user_ids=user_ids,
         algorithm=primary.algorithm,
         created=primary.created,
         expires=primary.expires,
@@ -50,21 +50,21 @@ def _key_state(certificate: Certificate, now: datetime) -> KeyState:
 
 def _user_ids(certificate: Certificate, limits: SignatureLimits) -> tuple[tuple[str, ...], list[str]]:
     notes: list[str] = []
-    shown: list[str] = []
+    user_ids: list[str] = []
     for number, user_id in enumerate(certificate.user_ids[: limits.user_ids], start=1):
         if len(user_id) > limits.user_id_bytes:
             notes.append(f"user ID {number} is cut after {limits.user_id_bytes} of {len(user_id)} bytes")
-        shown.append(user_id[: limits.user_id_bytes].decode("utf-8", "backslashreplace"))
-    if (more := len(certificate.user_ids) - limits.user_ids) > 0:
-        notes.append(f"user IDs beyond the first {limits.user_ids}, not shown: {more}")
-    return tuple(shown), notes
+        user_ids.append(user_id[: limits.user_id_bytes].decode("utf-8", "backslashreplace"))
+    if (omitted := len(certificate.user_ids) - limits.user_ids) > 0:
+        notes.append(f"user IDs beyond the first {limits.user_ids}, not shown: {omitted}")
+    return tuple(user_ids), notes
 
 
 def _left_out(certificate: Certificate, block: KeyBlock) -> Iterator[str]:
-    """What stands in the block and gpg did not accept, and attributes, which have no text to show."""
+    """Yield notes about rejected user IDs and keys, and about user attributes, which are not text."""
     shape = block.shape.keys.get(certificate.primary.fingerprint) if block.shape else None
     if certificate.user_attributes:
         yield f"user attributes (such as pictures), not shown: {certificate.user_attributes}"
     if shape and shape.user_ids > len(certificate.user_ids):
         yield f"user IDs without a valid signature by the key itself: {shape.user_ids - len(certificate.user_ids)}"
-    yield from (f"another key of the same block is left out: {fault}" for fault in block.faults)
+    yield from (f"another key of the same block is left out: {error}" for error in block.faults)

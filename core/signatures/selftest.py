@@ -1,7 +1,7 @@
-"""Whether gpg works at all, asked only when it said nothing about something from outside.
+"""A gpg self-test, run only when gpg exits without any status lines.
 
-Newer versions end without a status line for some broken input and for a broken installation alike; a key and a
-signature that are known to be good tell the two apart.
+Newer versions do this both for some malformed input and when the installation is broken. Verifying a known-good
+signature distinguishes the two.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _KEY: Final = base64.b64decode(
     "wogEExYKACz/AAAABQJnwk4A/wAAAAIbA/8AAAAWIQQbFR1Sf0MnVizNLCmH5Exh3SbpZwAO/wAAAAkQh+RMYd0m6WddwwD/Xl9Q"
     "Ap8La5E1mM4XhZLN5V2SA0lQheBQZQ0QyJQQuOwBAL2Nx7ukHJz3YMuw8PCdyBz3Zs4naGMOXCSyJbPKdH4M"
 )
-"""An Ed25519 key made for this one signature; its secret part was never stored."""
+"""An Ed25519 key generated for this test. Its private key was never stored."""
 _SIGNATURE: Final = base64.b64decode(
     "woEEABYKACX/AAAABQJnwk4A/wAAABYhBBsVHVJ/QydWLM0sKYfkTGHdJulnAA7/AAAACRCH5Exh3SbpZzv+AP0di3DQDC1R6qr/"
     "Xi7e23gPtA/8u7RUrOBKaVIOC++B3wD/UEg0TCgBnizTBvpw6AYpRc9g5pnP2R9pl1iXs+UzgQc="
@@ -28,12 +28,8 @@ _SIGNATURE: Final = base64.b64decode(
 
 
 def require_working_gpg(gpg: BoundedGpg, home: Path) -> None:
-    """Import the key and verify the signature in `home`, which must be empty and is gpg's home.
-
-    Raises:
-        ToolError: gpg cannot even do that.
-    """
-    imported = any(words[1:2] == [FINGERPRINT] for words in gpg.read_keys(_KEY).values("IMPORT_OK"))
+    """Verify a known-good signature in the empty gpg home directory `home`. Raises ToolError on failure."""
+    imported = any(fields[1:2] == [FINGERPRINT] for fields in gpg.read_keys(_KEY).values("IMPORT_OK"))
     document = home / "self-test"
     document.write_bytes(_DOCUMENT)
     if not imported or not gpg.check(signature=_SIGNATURE, document=document).has("GOODSIG"):

@@ -1,7 +1,7 @@
-"""Signature packets of OpenPGP, read only as far as gpg's status lines do not tell: issuers, digests, key flags.
+"""Parses the fields of OpenPGP signature packets (RFC 4880, section 5.2) that gpg's status lines omit.
 
-Nothing here checks a signature. The reader raises `MalformedPacketError` alone. Format: RFC 4880, section 5.2; what the
-clients' Go library makes of odd packets is said where it matters. The items in it, `signature_subpackets` reads.
+It does not verify signatures and raises only `MalformedPacketError`. Unusual packets are handled as in the Go library
+that Terraform and OpenTofu use. See `signature_subpackets` for subpackets.
 """
 
 from __future__ import annotations
@@ -35,61 +35,60 @@ _ALGORITHMS_READ: Final = frozenset({1, 3, 17, 19, 22, 27, 28})
 _CRITICAL_KNOWN: Final = frozenset({2, 3, 5, 6, 9, 11, 16, 20, 21, 22, 25, 26, 27, 28, 29, 30, 32, 33, 39})
 _CRITICAL_UNKNOWN_TO_GPG: Final = frozenset({28, 39})
 _SALT_LENGTHS: Final = {"sha224": 16, "sha256": 16, "sha384": 24, "sha512": 32, "sha3-256": 16, "sha3-512": 32}
-"""Bytes of the salt in a signature of version 6 (RFC 9580, section 9.5)."""
+"""Salt sizes in bytes for version 6 signatures (RFC 9580, section 9.5)."""
 _NUMBERS: Final = {1: 1, 3: 1, 17: 2, 19: 2, 22: 2}
-"""How many numbers a signature of each algorithm has at its end (RFC 9580, section 5.2.3)."""
+"""The number of multiprecision integers in a signature, by algorithm (RFC 9580, section 5.2.3)."""
 _OCTETS: Final = {27: 64, 28: 114}
-"""Of newer algorithms, the octets that it has there."""
+"""Signature sizes in bytes for the algorithms that do not use MPIs."""
 
 
 class SignaturePacket(Struct, frozen=True, kw_only=True):
-    """What a signature packet says of itself. None of it is proven before the signature is checked."""
+    """The fields of a signature packet. They are untrusted until the signature is verified."""
 
     version: int
     kind: int = -1
-    """Type: 0 over a document's bytes, 1 over its text, 0x10 and above over keys."""
+    """The signature type: 0 for a binary document, 1 for text, 0x10 and above for keys."""
     public_key_algorithm: int = -1
     digest: str = ""
     key_id: str = ""
-    """The 16-digit ID of the key that it names as its maker, as the clients read it; empty when it names none."""
+    """The 16-digit issuer key ID as `init` reads it, or empty if there is none."""
     fingerprint: str = ""
     """The full fingerprint, when the packet has it."""
     created: datetime | None = None
     expires: datetime | None = None
-    """When the signature stops to hold; None for never."""
+    """None if the signature never expires."""
     subpackets: tuple[Subpacket, ...] = ()
     raw: bytes
     """The whole packet with its header."""
     covered: bytes = b""
-    """Of version 4, the beginning that the signature covers."""
+    """The hashed prefix of a version 4 packet."""
     rest: bytes = b""
-    """Of version 4, what follows the subpackets: two bytes of the digest, and the signature's numbers."""
+    """The tail of a version 4 packet: two digest bytes and the signature value."""
     overlong: bool = False
-    """Whether bytes follow those numbers, which the clients read as if a new packet began there."""
+    """Whether data follows the signature value. `init` reads such data as a new packet."""
 
     @property
     def critical_notation(self) -> bool:
-        """Whether it covers a notation that who does not know it must not pass over."""
+        """Whether the signature has a critical notation in its hashed area."""
         return any(
             subpacket.kind == SubpacketType.NOTATION and subpacket.critical and subpacket.hashed
             for subpacket in self.subpackets
         )
 
     def naming(self, key_id: str) -> bytes:
-        """The same packet with nothing beside what it covers but its maker's ID.
+        """Encode the packet with only the issuer key ID in its unhashed area.
 
-        Anyone may change what is not covered. The clients read of it only who the maker is, gpg more.
+        Anyone can modify that area. `init` reads only the issuer from it, whereas gpg reads more.
         """
-        maker = bytes([9, SubpacketType.ISSUER]) + bytes.fromhex(key_id)
-        body = self.covered + len(maker).to_bytes(2, "big") + maker + self.rest
+        issuer = bytes([9, SubpacketType.ISSUER]) + bytes.fromhex(key_id)
+        body = self.covered + len(issuer).to_bytes(2, "big") + issuer + self.rest
         return bytes([0xC0 | Tag.SIGNATURE, 0xFF]) + len(body).to_bytes(4, "big") + body
 
 
 def read_signature(packet: Packet) -> SignaturePacket:
-    """Read the fields of a signature packet. Of versions other than 3 to 6 only the version is known.
+    """Parse a signature packet. For versions other than 3 to 6, only the version is read.
 
-    Raises:
-        MalformedPacketError: the packet contradicts its own lengths, or the clients differ in whether it can be read.
+    Raises MalformedPacketError if its lengths are inconsistent, or if only one of Terraform and OpenTofu can read it.
     """
     match number_at(packet.body, 0, 1):
         case 4 | 5:
@@ -103,13 +102,15 @@ def read_signature(packet: Packet) -> SignaturePacket:
 
 
 def embedded(signature: SignaturePacket) -> SignaturePacket | None:
-    """The signature that a signature holds, as a subkey's over its primary key. Raises as `read_signature` does."""
-    held = (subpacket.body for subpacket in signature.subpackets if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE)
-    return next((read_signature(Packet(tag=Tag.SIGNATURE, body=body, raw=b"")) for body in held), None)
+    """Parse the embedded cross-certification, if any. Raises MalformedPacketError."""
+    bodies = (
+        subpacket.body for subpacket in signature.subpackets if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE
+    )
+    return next((read_signature(Packet(tag=Tag.SIGNATURE, body=body, raw=b"")) for body in bodies), None)
 
 
 def _version_4(packet: Packet) -> SignaturePacket:
-    """The usual form, and version 5, which has the same one. Terraform reads that as well, OpenTofu passes over it."""
+    """Parse version 4, or version 5, which has the same layout. Terraform reads version 5 and OpenTofu skips it."""
     body = packet.body
     hashed_end = 6 + number_at(body, 4, 2)
     unhashed_end = hashed_end + 2 + number_at(body, hashed_end, 2)
@@ -140,9 +141,9 @@ def _version_4(packet: Packet) -> SignaturePacket:
 
 
 def _version_6(packet: Packet) -> SignaturePacket:
-    """The newest form, of which OpenTofu reads as much as says whether it is to be passed over, and Terraform nothing.
+    """Parse version 6 as far as OpenTofu does before deciding to skip it. Terraform does not read it at all.
 
-    Its lengths are wider, and a salt follows the digest's two bytes (RFC 9580, section 5.2.3).
+    It has wider length fields, and a salt after the two digest bytes (RFC 9580, section 5.2.3).
     """
     body = packet.body
     hashed_end = 8 + number_at(body, 4, 4)
@@ -170,9 +171,9 @@ def _version_6(packet: Packet) -> SignaturePacket:
 
 
 def _numbers_end(body: bytes, start: int) -> int:
-    """Where the numbers end that make a signature; as far as the algorithm is known, else the end of all.
+    """Return the end of the signature value, or of the packet if the algorithm is unknown.
 
-    Raises MalformedPacketError where the packet ends before they do.
+    Raises MalformedPacketError if the packet is truncated.
     """
     algorithm = body[2]
     if algorithm in _NUMBERS:
@@ -187,7 +188,7 @@ def _numbers_end(body: bytes, start: int) -> int:
 
 
 def _version_3(packet: Packet) -> SignaturePacket:
-    """The old form, which the clients do not read (RFC 4880, section 5.2.2)."""
+    """Parse the legacy format (RFC 4880, section 5.2.2), which `init` skips."""
     body = packet.body
     return SignaturePacket(
         version=3,
@@ -205,7 +206,7 @@ def _digest(number: int) -> str:
 
 
 def _issuer(subpackets: tuple[Subpacket, ...], version: int) -> tuple[str, str]:
-    """Key ID and fingerprint of the maker. As in the clients, the last subpacket that names one wins."""
+    """Return the issuer's key ID and fingerprint. As in Go, the last issuer subpacket wins."""
     key_id = fingerprint = ""
     for subpacket in subpackets:
         match subpacket.kind:
@@ -222,16 +223,16 @@ def _issuer(subpackets: tuple[Subpacket, ...], version: int) -> tuple[str, str]:
 
 
 def _fingerprint(body: bytes, version: int) -> str:
-    """Of a key of the signature's own version, 20 bytes up to version 4 and 32 after it."""
+    """Parse a fingerprint of the signature's version: 20 bytes up to version 4, and 32 bytes after that."""
     if len(body) != (33 if version > 4 else 21) or body[0] != version:
         raise MalformedPacketError(f"a signature's issuer fingerprint is not one of version {version}")
     return body[1:].hex().upper()
 
 
 def _created(subpackets: tuple[Subpacket, ...]) -> datetime | None:
-    """As in the clients, the last of several counts."""
-    given = _last(subpackets, SubpacketType.CREATED)
-    return None if given is None else datetime.fromtimestamp(given, UTC)
+    """Return the creation time. As in Go, the last subpacket wins."""
+    timestamp = _last(subpackets, SubpacketType.CREATED)
+    return None if timestamp is None else datetime.fromtimestamp(timestamp, UTC)
 
 
 def _expires(subpackets: tuple[Subpacket, ...], created: datetime | None) -> datetime | None:
@@ -240,18 +241,18 @@ def _expires(subpackets: tuple[Subpacket, ...], created: datetime | None) -> dat
 
 
 def _last(subpackets: tuple[Subpacket, ...], kind: SubpacketType) -> int | None:
-    found = [subpacket.body for subpacket in subpackets if subpacket.kind == kind and subpacket.hashed]
-    return int.from_bytes(found[-1], "big") if found else None
+    bodies = [subpacket.body for subpacket in subpackets if subpacket.kind == kind and subpacket.hashed]
+    return int.from_bytes(bodies[-1], "big") if bodies else None
 
 
 def unknown_to_gpg(signature: SignaturePacket) -> int | None:
-    """A critical subpacket that the clients know and gpg does not, which calls every such signature bad."""
+    """Find a critical subpacket that `init` supports but that makes gpg report a bad signature."""
     critical = (subpacket.kind for subpacket in signature.subpackets if subpacket.critical and subpacket.hashed)
     return next((kind for kind in critical if kind in _CRITICAL_UNKNOWN_TO_GPG), None)
 
 
 def why_unread(signature: SignaturePacket) -> str:
-    """Why the clients pass over a signature, whatever it is over; the empty string for one that they look at."""
+    """Explain why `init` skips a signature of any type, or return an empty string."""
     if signature.version > 4 and signature.key_id:
         return ""
     if signature.version != 4:

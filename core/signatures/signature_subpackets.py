@@ -1,6 +1,6 @@
-"""Subpackets of OpenPGP signatures: what a signature says of itself, item by item (RFC 9580, section 5.2.3.7).
+"""Parses and validates OpenPGP signature subpackets (RFC 9580, section 5.2.3.7).
 
-What the clients' Go library makes of odd ones is said where it matters. Raises `MalformedPacketError` alone.
+Validation follows the Go libraries of Terraform and OpenTofu, and raises only `MalformedPacketError`.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from lockwarden.core.signatures.packets import MalformedPacketError, number_at
 
 
 class SubpacketType(IntEnum):
-    """The signature subpackets that matter here."""
+    """The subpacket types that Lockwarden inspects."""
 
     CREATED = 2
     EXPIRES = 3
@@ -41,27 +41,25 @@ _LENGTHS: Final[Mapping[int, int]] = {
     SubpacketType.KEY_EXPIRES: 4,
     SubpacketType.PRIMARY_USER_ID: 1,
 }
-"""Bytes of subpackets that have always as many."""
+"""The sizes in bytes of fixed-length subpackets."""
 _CRITICAL_DISPUTED: Final = frozenset({23, 24, 35})
-"""Kinds of subpackets that OpenTofu knows and Terraform does not."""
+"""Subpacket types that OpenTofu recognises and Terraform does not."""
 _NEVER_EMPTY: Final = frozenset({SubpacketType.EXPORTABLE, SubpacketType.KEY_FLAGS, SubpacketType.REVOCATION_REASON})
 _BACK_SIGNATURE: Final = 0x19
-"""RFC 9580, section 5.2.1: a subkey's signature over its primary key, the only one that is put into another."""
+"""A subkey's signature on its primary key, the only type that may be embedded (RFC 9580, section 5.2.1)."""
 
 
 class Subpacket(Struct, frozen=True, kw_only=True):
-    """One subpacket of a signature."""
-
     kind: int
     hashed: bool
-    """Whether the signature covers it; anyone may add or change one that is not."""
+    """Whether the signature covers the subpacket. Anyone can add or modify unhashed subpackets."""
     critical: bool
-    """Who does not know this kind must not accept the signature."""
+    """If set, a verifier that does not recognise the type must reject the signature."""
     body: bytes
 
 
 def read_subpackets(area: bytes, *, hashed: bool) -> Iterator[Subpacket]:
-    """The subpackets of one of a signature's two areas, in order. Raises MalformedPacketError where one is cut."""
+    """Yield the subpackets of the hashed or unhashed area. Raises MalformedPacketError if one is truncated."""
     position = 0
     while position < len(area):
         first = area[position]
@@ -83,7 +81,7 @@ def read_subpackets(area: bytes, *, hashed: bool) -> Iterator[Subpacket]:
 
 
 def require_well_formed(subpackets: tuple[Subpacket, ...]) -> None:
-    """Raises MalformedPacketError for what a client refuses, though gpg passes over it."""
+    """Raise MalformedPacketError for subpackets that gpg tolerates but Terraform or OpenTofu rejects."""
     for subpacket in subpackets:
         if subpacket.hashed and not _has_its_length(subpacket):
             raise MalformedPacketError(f"a signature's subpacket {subpacket.kind} has the wrong length")
@@ -97,15 +95,15 @@ def require_well_formed(subpackets: tuple[Subpacket, ...]) -> None:
     if len(embedded) > 1:
         raise MalformedPacketError("a signature holds several others")
     for body in embedded:
-        # No deeper: what it holds itself may be nested without end.
+        # Do not recurse, because embedded signatures can be nested arbitrarily deep.
         if len(body) < 2 or (body[0] == 4 and body[1] != _BACK_SIGNATURE):
             raise MalformedPacketError("a signature holds another one of the wrong type")
 
 
 def _is_disputed(subpacket: Subpacket) -> bool:
-    """Whether one client passes over a signature because of it and the other one does not.
+    """Check whether the subpacket makes exactly one of Terraform and OpenTofu skip the signature.
 
-    OpenTofu passes over what its maker has kept for itself, Terraform over whatever is critical and unknown to it.
+    OpenTofu skips non-exportable signatures. Terraform skips those with a critical subpacket it does not recognise.
     """
     if subpacket.kind == SubpacketType.EXPORTABLE:
         return subpacket.hashed and subpacket.critical == bool(subpacket.body[0])

@@ -1,4 +1,4 @@
-"""Verification of detached signatures with gpg: one offered key block at a time, as the clients do it."""
+"""Verifies detached signatures with gpg against one key block at a time, as `init` does."""
 
 from __future__ import annotations
 
@@ -26,37 +26,32 @@ from lockwarden.core.values.signing_keys import KeyJudgement, KeySeen, Signature
 
 
 def find_gpg(environ: Mapping[str, str]) -> Path:
-    """The gpg program on the PATH of `environ`, in an absolute folder of it.
-
-    Raises:
-        ToolError: there is none.
-    """
+    """Find gpg in the absolute entries of PATH. Raises ToolError if it is not installed."""
     if program := find_program("gpg", environ) or find_program("gpg2", environ):
         return program
     raise ToolError("gpg is not installed", hint=INSTALL_HINT)
 
 
 class _Work(Struct, frozen=True, kw_only=True):
-    """Something for gpg to do."""
+    """The clock, cancellation handle and time budget of a gpg operation."""
 
     now: datetime
     cancellation: Cancellation
     allowance: Allowance
-    """Pays for the time that gpg takes."""
 
 
 class _Job(_Work, frozen=True, kw_only=True):
-    """One verification: the same for all offered blocks."""
+    """The inputs that all key blocks of a verification share."""
 
     document: bytes
     signatures: DetachedSignatures
 
 
 class SignatureVerifier:
-    """Judges signatures; remembers the keys that it has read, which several providers share.
+    """Verifies signatures and caches imported keys. Safe to share between tasks and threads.
 
-    A good signature proves that the holder of a key signed these bytes: not who that is, not when, and not that the
-    document belongs to the provider or version that it is served for. Safe to use from several tasks and threads.
+    A good signature proves that the key's holder signed these bytes. It does not prove who the holder is, when they
+    signed, or that the document belongs to the requested provider and version.
     """
 
     def __init__(
@@ -68,9 +63,10 @@ class SignatureVerifier:
         folder: Path | None = None,
         lax_armor: bool = False,
     ) -> None:
-        """Nothing is run yet. `clock` returns an aware time; `folder` is for throw-away homes, else the system's.
+        """Configure the verifier without running gpg.
 
-        With `lax_armor` keys are decoded that OpenTofu decodes and Terraform does not.
+        `clock` must return timezone-aware times. `folder` overrides where temporary gpg home directories are created.
+        `lax_armor` accepts the malformed armour that OpenTofu accepts and Terraform rejects.
         """
         self._program = gpg
         self._clock = clock
@@ -81,24 +77,23 @@ class SignatureVerifier:
         self._probing = threading.Lock()
 
     async def prepare(self, *, offered: Sequence[str]) -> None:
-        """Read the first offered block, in a thread, so that `verify` finds it read. Whatever is wrong, that one tells.
+        """Import the first key block in a thread ahead of `verify`, which reports any errors.
 
-        No other block: how long gpg may work is limited, and the first one is checked before the next one is read.
+        Later blocks are not imported, so that they cannot exhaust the gpg time budget before the first one is checked.
         """
         if not offered:
             return
-        work = _Work(now=self._clock(), cancellation=Cancellation(), allowance=current_allowance())
+        context = _Work(now=self._clock(), cancellation=Cancellation(), allowance=current_allowance())
         with contextlib.suppress(ToolError, NoAnswerError):
-            await in_thread(self._read_block, offered[0], work, stop=work.cancellation.cancel)
+            await in_thread(self._read_block, offered[0], context, stop=context.cancellation.cancel)
 
     async def verify(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
-        """Judge the signature by each offered armoured block on its own, in a thread.
+        """Verify the signature against each armoured key block separately, in a thread.
 
-        When the task is cancelled, gpg is killed and its home removed before the cancellation goes on.
+        On cancellation, gpg is killed and its home directory removed before the cancellation propagates.
 
-        Raises:
-            ToolError: gpg is missing, too old, or failed in a way that says nothing about its input.
-            NoAnswerError: gpg has worked as long as it may for one release, and no key is known to vouch.
+        Raises ToolError if gpg is missing, too old or broken, and NoAnswerError if the release's gpg time budget runs
+        out before any key authenticates the document.
         """
         cancellation = Cancellation()
         return await in_thread(
@@ -112,10 +107,7 @@ class SignatureVerifier:
         )
 
     def keys_now(self, armor: str) -> tuple[str, tuple[KeySeen, ...]]:
-        """Why no client could use an armoured block, or the empty string, and the keys in it as they are now.
-
-        Raises as `verify` does.
-        """
+        """Return a key block's error (empty if usable) and its keys in their current state. Raises like `verify`."""
         now = self._clock()
         block = self._read_block(armor, _Work(now=now, cancellation=Cancellation(), allowance=current_allowance()))
         return block.defect, tuple(
@@ -137,10 +129,10 @@ class SignatureVerifier:
             cancellation=cancellation,
             allowance=allowance,
         )
-        judgements = tuple(self._judgements(job, offered))
-        copies = [part for judgement in judgements for key in judgement.keys for part in key.validity]
+        evaluations = tuple(self._judgements(job, offered))
+        copies = [validity for evaluation in evaluations for key in evaluation.keys for validity in key.validity]
         return SignatureReport(
-            judgements=tuple(merge_key_copies(judgement, copies, job.now) for judgement in judgements),
+            judgements=tuple(merge_key_copies(evaluation, copies, job.now) for evaluation in evaluations),
             issuers=job.signatures.issuers,
             digest_algorithms=job.signatures.digest_algorithms,
         )
@@ -153,19 +145,21 @@ class SignatureVerifier:
         return read_detached(signature)
 
     def _judgements(self, job: _Job, offered: tuple[str, ...]) -> Iterator[KeyJudgement]:
-        """One judgement for each block. Where gpg's time is spent, the rest is not judged if some key vouches already;
-        otherwise nothing is known of the signature, and that is raised.
+        """Evaluate each key block.
+
+        If the time budget runs out after a key has authenticated the document, the remaining blocks are not checked. If
+        it runs out earlier, the result is unknown and NoAnswerError propagates.
         """
-        vouched = False
+        authenticated = False
         for position, armor in enumerate(offered):
             try:
-                judgement = self._judgement(job, position, armor)
+                evaluation = self._judgement(job, position, armor)
             except NoAnswerError as error:
-                if not vouched:
+                if not authenticated:
                     raise
-                judgement = _undecodable(position, error.message)
-            vouched = vouched or judgement.vouches
-            yield judgement
+                evaluation = _undecodable(position, error.message)
+            authenticated = authenticated or evaluation.vouches
+            yield evaluation
 
     def _judgement(self, job: _Job, position: int, armor: str) -> KeyJudgement:
         if position >= self._limits.blocks:
@@ -193,8 +187,8 @@ class SignatureVerifier:
             (home / block.keyring_name).write_bytes(block.keyring)
             document = home / "document"
             document.write_bytes(job.document)
-            named = candidate.signature.naming(candidate.signature.key_id)
-            log = self._gpg(home, job).check(signature=named, document=document)
+            packet = candidate.signature.naming(candidate.signature.key_id)
+            log = self._gpg(home, job).check(signature=packet, document=document)
         if log.stopped:
             return _undecodable(position, log.stopped)
         if not log.lines:
@@ -205,7 +199,7 @@ class SignatureVerifier:
         return judge(candidate, log, block, position=position, now=job.now, limits=self._limits)
 
     def _gpg(self, home: Path, work: _Work) -> BoundedGpg:
-        """gpg in `home` at the time of the work. The program is asked once for its version."""
+        """Return gpg configured for `home`. The version check runs only once."""
         with self._probing:
             if self._probed is None:
                 with throwaway_home(self._folder) as name:

@@ -1,1 +1,1 @@
-"""Addresses, versions, hashes, keys, errors: what everything else speaks of. Nothing here reads or writes."""
+"""Shared value types such as addresses, versions, hashes, keys and errors. This package performs no I/O."""

@@ -1,7 +1,7 @@
-"""Provider addresses `hostname/namespace/type`: parse, normalise, order.
+"""Parsing, normalisation and ordering of provider addresses (`hostname/namespace/type`).
 
-All parts follow the rules for names in the DNS: they are mapped by UTS #46 (non-transitional, STD3 rules), so that
-case and Unicode forms that mean the same name are equal. Look-alike letters stay different; the ASCII form shows them.
+Each part is mapped like a DNS name (UTS #46, non-transitional, STD3 rules), so case and equivalent Unicode forms
+compare equal. Homoglyphs remain distinct and are visible in the ASCII form.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ LEGACY_NAMESPACE: Final = "-"
 BUILTIN_NAMESPACE: Final = "builtin"
 BUILTIN_HOSTS: Final = frozenset({"terraform.io", "opentofu.org"})
 MAX_LENGTH: Final = 1024
-"""Characters in an address or a hostname. A name in the DNS has at most 253, so nothing real comes near it."""
+"""Maximum length of an address or hostname, well above the DNS limit of 253 characters."""
 
 _HTTPS_PORT: Final = 443
 _MAX_PORT: Final = 65535
@@ -27,19 +27,18 @@ _FORM: Final = "an address looks like registry.opentofu.org/hashicorp/aws: hostn
 
 
 class Hostname(Struct, frozen=True, eq=False):
-    """A registry's host with an optional port; two are equal when their comparison forms are."""
+    """A registry hostname with an optional port, compared by its ASCII form."""
 
     ascii: str
-    """Comparison form: lower-case punycode and an optional `:port`. For URLs, sorting and credentials."""
+    """Lower-case punycode with an optional `:port`, used for comparison, URLs and credentials."""
     display: str
-    """Unicode form, as lock files, messages and directory names have it."""
+    """The Unicode form, used in lock files, messages and directory names."""
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read a hostname with an optional port; `:443` is the same as none.
+        """Parse a hostname with an optional port, dropping the default `:443`.
 
-        Raises InvalidAddressError for anything else, also for a label that is already punycode: people have to write
-        the letters that they mean.
+        Raises InvalidAddressError if it is invalid. Punycode is rejected so that hostnames stay readable.
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
@@ -94,7 +93,7 @@ def _normalised_host(name: str) -> tuple[str, str]:
 
 
 class ProviderAddress(Struct, frozen=True):
-    """The identity of a provider. Hashable; equal when hostname, namespace and type are after normalisation."""
+    """A normalised provider source address."""
 
     hostname: Hostname
     namespace: str
@@ -102,9 +101,9 @@ class ProviderAddress(Struct, frozen=True):
 
     @classmethod
     def parse(cls, text: str, *, default_registry: str = OPENTOFU_REGISTRY) -> Self:
-        """Read `type`, `namespace/type` or `hostname/namespace/type`.
+        """Parse `type`, `namespace/type` or `hostname/namespace/type`. Raises InvalidAddressError.
 
-        A missing namespace is `hashicorp`, a missing host is `default_registry`. Raises InvalidAddressError.
+        The namespace defaults to `hashicorp` and the hostname to `default_registry`.
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
@@ -128,23 +127,22 @@ class ProviderAddress(Struct, frozen=True):
 
     @property
     def short(self) -> str:
-        """The form for messages, which omits the host only when it is exactly `registry.opentofu.org`."""
+        """The address for display, without the hostname if that is `registry.opentofu.org`."""
         rest = f"{self.namespace}/{self.type}"
         return rest if self.hostname.ascii == OPENTOFU_REGISTRY else f"{self.hostname.display}/{rest}"
 
     @property
     def sort_key(self) -> tuple[str, str, str]:
-        """The order of blocks in a lock file: by comparison form of the host, then namespace, then type."""
+        """The key by which blocks are sorted in a lock file."""
         return (self.hostname.ascii, self.namespace, self.type)
 
     @property
     def builtin(self) -> bool:
-        """Whether it is part of the client itself, by OpenTofu's rule."""
+        """Whether OpenTofu treats this as a built-in provider."""
         return self.namespace == BUILTIN_NAMESPACE and self.hostname.ascii in BUILTIN_HOSTS
 
     @property
     def legacy(self) -> bool:
-        """Whether it is in the legacy namespace `-`."""
         return self.namespace == LEGACY_NAMESPACE
 
     def __str__(self) -> str:
@@ -173,8 +171,12 @@ def _refuse_redundant_prefix(text: str, type_name: str, hostname: Hostname) -> N
     for prefix in prefixes:
         if not type_name.startswith(prefix):
             continue
-        bare = type_name.removeprefix(f"{prefix}provider-")
-        hint = f"leave the prefix out: {bare}" if bare != type_name else "the owner of the provider has to rename it"
+        unprefixed = type_name.removeprefix(f"{prefix}provider-")
+        hint = (
+            f"leave the prefix out: {unprefixed}"
+            if unprefixed != type_name
+            else "the owner of the provider has to rename it"
+        )
         raise InvalidAddressError(
             f"“{text}” is not a provider address: its type must not start with “{prefix}”", hint=hint
         )

@@ -1,15 +1,15 @@
-"""Numbers for people: with their noun, and sizes in decimal units."""
+"""Formats counts and sizes for display."""
 
 from __future__ import annotations
 
 
 def counted(number: int, one: str, many: str = "") -> str:
-    """A number with its noun: `1 hash`, `2 hashes`."""
+    """Format a number with a singular or plural noun: `1 hash`, `2 hashes`."""
     return f"{number:,} {one if number == 1 else many or one + 's'}"
 
 
 def in_bytes(size: int) -> str:
-    """A size for people, in decimal units, as download pages give it."""
+    """Format a byte count in decimal units."""
     if size < 1000:
         return f"{size} B"
     amount = float(size)

@@ -1,4 +1,4 @@
-"""Why bytes are no package that can be hashed, and which problem that is, by where they lay."""
+"""The reasons a package cannot be hashed, and their problem codes."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 
 
 class ArchiveFault(StrEnum):
-    """What is wrong with an archive, a folder or an image. The values are kept in the package store."""
+    """An error in an archive, directory or image. The values are stored in the package cache."""
 
     BROKEN_LINK = "broken-link"
     BROKEN_TAR = "broken-tar"
@@ -50,17 +50,17 @@ class ArchiveFault(StrEnum):
 
 
 def package_code(fault: ArchiveFault) -> ProblemCode:
-    """The problem of a package in a folder: `package-` and the fault, for each that can be met there."""
+    """Return the `package-*` problem code for an error in a local package."""
     return _with_prefix("package", fault)
 
 
 def image_code(fault: ArchiveFault) -> ProblemCode:
-    """The problem of a container image: `image-` and the fault, for each that can be met there."""
+    """Return the `image-*` problem code for an error in a container image."""
     return _with_prefix("image", fault)
 
 
 def _with_prefix(prefix: str, fault: ArchiveFault) -> ProblemCode:
-    """Of a fault that is never met there, that the package could not be had, so that nothing ends an audit."""
+    """Look up the code, falling back to PACKAGE_FAILED so that an unexpected error cannot abort the audit."""
     try:
         return ProblemCode(f"{prefix}-{fault}")
     except ValueError:

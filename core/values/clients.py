@@ -1,4 +1,4 @@
-"""The two clients whose behaviour decides what a lock file records, and the settings that change it."""
+"""Terraform and OpenTofu (the "clients"), and the settings that affect how they verify providers."""
 
 from __future__ import annotations
 
@@ -16,45 +16,43 @@ _EXPIRATION: Final = "OPENTOFU_ENFORCE_GPG_EXPIRATION"
 
 
 class Client(StrEnum):
-    """Who writes and reads the lock file."""
+    """The tool that reads and writes a lock file."""
 
     OPENTOFU = "opentofu"
     TERRAFORM = "terraform"
 
     @property
     def default_registry(self) -> str:
-        """The host that an address without one means to this client."""
+        """The hostname assumed for a provider address that has none."""
         return OPENTOFU_REGISTRY if self is Client.OPENTOFU else TERRAFORM_REGISTRY
 
     @property
     def command(self) -> str:
-        """The program's name, as the lock file's header comment has it."""
+        """The executable name, which also appears in the lock file header."""
         return "tofu" if self is Client.OPENTOFU else "terraform"
 
     @property
     def other(self) -> Client:
-        """The other client, which may well be the one in use."""
         return Client.TERRAFORM if self is Client.OPENTOFU else Client.OPENTOFU
 
 
 CLIENT_NAMES: Final[Mapping[Client, str]] = {Client.OPENTOFU: "OpenTofu", Client.TERRAFORM: "Terraform"}
-"""What people call them."""
 
 
 class ClientSettings(Struct, frozen=True, kw_only=True):
-    """What of the operator's environment changes a client's judgement of signatures."""
+    """The environment settings that affect signature verification in `init`."""
 
     client: Client = Client.OPENTOFU
     named: bool = False
-    """Whether the lock file or the operator names the client. Else it is a guess, and addresses say more."""
+    """Whether the lock file or user specified the client. If not, provider addresses are a better guide."""
     enforce_validation: bool = False
-    """A release for which the default registry offers no key is refused."""
+    """Reject releases that have no signing key on the default registry."""
     enforce_expiration: bool = False
-    """A signature by a key that has expired since is refused."""
+    """Reject signatures by expired keys."""
 
     @classmethod
     def from_environment(cls, environ: Mapping[str, str], *, client: Client, named: bool = False) -> ClientSettings:
-        """Read OpenTofu's two variables, which count only when they are exactly `true`; Terraform knows neither."""
+        """Read OpenTofu's enforcement variables, which must be exactly `true`. Terraform ignores them."""
         if client is Client.TERRAFORM:
             return cls(client=client, named=named)
         return cls(
@@ -66,12 +64,13 @@ class ClientSettings(Struct, frozen=True, kw_only=True):
 
     @property
     def reader(self) -> Client | None:
-        """The client whose reading of a configuration counts; None where either's may."""
+        """The client whose interpretation of the configuration applies, or None if it could be either."""
         return self.client if self.named else None
 
     def takes_unsigned(self, host: str) -> bool:
-        """Whether the client takes a registry's word without a signature, as OpenTofu does at its own default registry.
+        """Check whether `init` trusts this registry without signatures, as OpenTofu does its default registry.
 
-        `host` is in comparison form. Then it skips a release without keys, and records every hash that is reported.
+        If so, it skips verification for releases without keys and records every reported hash. `host` must be in
+        comparison form.
         """
         return self.client is Client.OPENTOFU and host == OPENTOFU_REGISTRY and not self.enforce_validation

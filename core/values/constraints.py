@@ -12,7 +12,7 @@ from lockwarden.core.values.errors import InvalidVersionError
 from lockwarden.core.values.versions import MAX_NUMBER, Version, parse_number
 
 MAX_LENGTH: Final = 64 * 1024
-"""Characters in a constraint string. The clients have no limit."""
+"""Maximum length of a constraint string. Terraform and OpenTofu have no limit."""
 
 _NUMBERS: Final = 3
 _EXTRA: Final = r"[0-9A-Za-z.-]+"
@@ -24,7 +24,7 @@ _HINT: Final = "constraints look like ~> 1.2 or >= 1.0.0, < 2.0.0"
 
 
 class Operator(StrEnum):
-    """How a term compares; in the order that the canonical form gives to terms with one boundary version."""
+    """Comparison operators, in the canonical order for terms with the same version."""
 
     GREATER = ">"
     AT_LEAST = ">="
@@ -43,16 +43,13 @@ _SIGNS: Final = {"": Operator.EQUAL} | {
 
 
 class Term(Struct, frozen=True):
-    """One term: an operator and the version that it compares with, whose missing numbers are 0."""
+    """An operator and its version. Omitted version numbers are 0."""
 
     operator: Operator
     boundary: Version
 
     def allows(self, version: Version) -> bool:
-        """Whether the term alone holds for the version, its rule for pre-releases left aside.
-
-        Only the two equality operators look at the metadata.
-        """
+        """Check this term alone, without the pre-release rule. Only `=` and `!=` compare build metadata."""
         match self.operator:
             case Operator.EQUAL:
                 return version == self.boundary
@@ -93,16 +90,13 @@ class Term(Struct, frozen=True):
 
 
 class VersionConstraints(Struct, frozen=True):
-    """Terms that must all hold, without repetitions and in canonical order; no terms allow every release."""
+    """Distinct terms in canonical order, all of which must match. An empty constraint allows any release."""
 
     terms: tuple[Term, ...]
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read comma-separated terms; the empty text is no constraint, a comma at the end is accepted.
-
-        Raises InvalidVersionError.
-        """
+        """Parse comma-separated terms, allowing an empty string or a trailing comma. Raises InvalidVersionError."""
         if len(text) > MAX_LENGTH:
             raise InvalidVersionError(
                 f"version constraints of {len(text)} characters are too long; the limit is {MAX_LENGTH}", hint=_HINT
@@ -117,9 +111,9 @@ class VersionConstraints(Struct, frozen=True):
         return cls(tuple(sorted(terms, key=_canonical_order)))
 
     def allows(self, version: Version) -> bool:
-        """Whether the clients would select the version.
+        """Check whether `init` could select this version.
 
-        A pre-release counts only when a term names exactly it; `0.0.0` stands for “no version” and never counts.
+        A pre-release requires an exact match. `0.0.0` means "unspecified" and never matches.
         """
         if not all(term.allows(version) for term in self.terms):
             return False
@@ -138,13 +132,13 @@ def _parse_term(text: str) -> Term:
     numbers = [parse_number(number) for number in match["numbers"].split(".")]
     if len(numbers) > _NUMBERS:
         raise InvalidVersionError(f"“{text}” is not a version constraint: it has too many numbers", hint=_HINT)
-    sign = match["operator"]
-    if sign == "~>":
+    symbol = match["operator"]
+    if symbol == "~>":
         operator = Operator.PATCHES if len(numbers) == _NUMBERS else Operator.MINORS
-    elif sign in _SIGNS:
-        operator = _SIGNS[sign]
+    elif symbol in _SIGNS:
+        operator = _SIGNS[symbol]
     else:
-        raise InvalidVersionError(f"“{text}” is not a version constraint: no operator “{sign}”", hint=_HINT)
+        raise InvalidVersionError(f"“{text}” is not a version constraint: no operator “{symbol}”", hint=_HINT)
     major, minor, patch = (*numbers, 0, 0)[:_NUMBERS]
     return Term(operator, Version(major, minor, patch, match["prerelease"] or "", match["metadata"] or ""))
 

@@ -1,4 +1,4 @@
-"""One thing that is wrong with a file or a setting, and where."""
+"""Diagnostics for files and settings."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from lockwarden.core.values.severity import Severity
 
 
 class Diagnostic(Struct, frozen=True, kw_only=True):
-    """One thing that is wrong with what was read. No message holds a secret."""
+    """A problem in an input, with its location. Messages must not contain secrets."""
 
     message: str
-    """One sentence with the values that matter."""
     severity: Severity = Severity.ERROR
     summary: str = ""
-    """A few words, the clients' own where they have some."""
+    """A short title, matching Terraform's where there is one."""
     line: int = 0
-    """Counted from 1, as the clients name it; 0 for the file as a whole, and where `origin` says it."""
+    """The 1-based line that Terraform would report. 0 for the whole file, or if `origin` has the line."""
     origin: Origin = BY_DEFAULT
-    """The file and line, or the variable, where several could be meant; the default where the file is known."""
+    """The file or environment variable, if it is not clear from the context."""
     hint: str = ""
-    """What to do about it."""
     unreadable: bool = False
-    """Nothing of the file could be used. The clients go on without a CLI configuration like that; an audit must not,
-    because it would ask other sources than the operator wants."""
+    """Whether the whole file is unusable.
+
+    Terraform ignores such a CLI configuration. An audit must stop, or it would query the wrong sources.
+    """
 
     def __str__(self) -> str:
         if self.origin is not BY_DEFAULT:

@@ -1,7 +1,7 @@
-"""Names in the DNS, normalised the way the clients do it: UTS #46 for lookup, non-transitional, with STD3 rules.
+"""Normalises DNS names as Terraform and OpenTofu do: UTS #46 lookup, non-transitional, with STD3 rules.
 
-The `idna` library supplies the mapping table and the rules for joiners and bidirectional text. Its stricter checks
-of IDNA 2008 (no symbols, for example) are not applied, because the clients do not apply them.
+The `idna` library provides the mapping table and the joiner and bidi rules. Its stricter IDNA 2008 checks, such as the
+ban on symbols, are skipped because Terraform and OpenTofu do not apply them.
 """
 
 from __future__ import annotations
@@ -13,21 +13,21 @@ import idna
 
 _ACE: Final = "xn--"
 _MAX_LABEL: Final = 256
-"""Characters in one label that is no ASCII: the clients do not check, and punycode takes quadratic time."""
+"""Limits non-ASCII labels, because punycode takes quadratic time. Terraform has no such limit."""
 
 _CAPITAL_SHARP_S: Final = "\u1e9e"
 _REFUSED: Final = frozenset("\u2260\u226e\u226f\u180e")
-"""With the sharp s above: what Unicode 15, whose tables the clients have, treats otherwise than the library's newer."""
+"""These and capital sharp s are mapped differently by Terraform's Unicode 15 tables and the newer ones in `idna`."""
 
 
 class DomainNameError(ValueError):
-    """The text is not a name that the clients accept; the message says why."""
+    """Terraform and OpenTofu would reject this name."""
 
 
 def normalised_name(text: str, *, allow_underscores: bool = False) -> tuple[str, str]:
-    """The name in its ASCII form (punycode) and in its Unicode form; a dot at the end stays.
+    """Return the ASCII (punycode) and Unicode forms of a name, keeping a trailing dot. Raises DomainNameError.
 
-    `allow_underscores` is for provider namespaces, which may contain them since Terraform 1.16. Raises DomainNameError.
+    `allow_underscores` is for provider namespaces, which may contain them since Terraform 1.16.
     """
     mapped = "_".join(map(_mapped, text.split("_"))) if allow_underscores else _mapped(text)
     if mapped != mapped.strip("_"):

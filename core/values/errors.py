@@ -1,40 +1,9 @@
-"""Every error Lockwarden raises on purpose, on one page.
+"""Lockwarden's exception hierarchy, rooted at `LockwardenError`.
 
-::
+An `InputError` ends a command with exit code 2. A `SourceError` is recorded in that source's result and never ends an
+audit.
 
-    LockwardenError                 message for people, hint as data
-    ├── InputError                  what the operator gave cannot be used (exit code 2)
-    │   ├── InvalidAddressError     not a provider address
-    │   ├── InvalidVersionError     not a version, or not version constraints
-    │   ├── InvalidPlatformError    not OS_ARCH
-    │   ├── InvalidHashError        not SCHEME:VALUE
-    │   ├── InvalidFingerprintError not the full fingerprint of a key
-    │   ├── ModuleSourceError       the clients refuse the source of a module
-    │   ├── CliConfigError          a CLI configuration file cannot be read; carries every diagnostic
-    │   ├── OwnFileError            a file of Lockwarden's own cannot be used; carries every diagnostic
-    │   │   ├── PolicyError             the policy
-    │   │   ├── ApprovalsError          the recorded approvals
-    │   │   ├── ModuleLockError         the module lock
-    │   │   └── SettingsError           the user's settings
-    │   ├── MetadataError           a metadata file of a registry, or a journal of a backfill, cannot be used
-    │   ├── GitError                a git repository, or a file at one of its revisions, cannot be read
-    │   │   └── UnknownRevisionError    the repository has no such commit, as far as it was cloned
-    │   └── LockFileError           the lock file cannot be read; names the path
-    │       └── LockFileInvalidError    carries every diagnostic of the file
-    ├── LockFileEditError           an edited lock file would not say what was decided
-    ├── MetadataEditError           an edited metadata file of a registry would not say what it should
-    ├── OwnFileEditError            an edited policy, record or configuration would not say what it should
-    ├── FileChangedError            the file on disk is no longer the one that was read
-    │   └── LockFileChangedError        the lock file
-    ├── SaveError                   a file could not be written
-    ├── SourceError                 one source, one provider; a value in a answer, never the end of an audit
-    │   ├── NotThereError           the source answered: it does not have it
-    │   ├── NoAnswerError           the source could not be asked, so absence proves nothing
-    │   └── BadAnswerError          the source answered with something that cannot be used
-    ├── ArchiveError                not a zip archive that can be hashed
-    └── ToolError                   a program that is needed (gpg, git) is missing or failed
-
-Messages never hold secrets: user information and queries are cut from URLs before they come here.
+Messages must not contain secrets, so remove credentials and query strings from URLs before including them.
 """
 
 from __future__ import annotations
@@ -50,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class LockwardenError(Exception):
-    """Base of the tree: `message` is one clear sentence, `hint` says what to do about it."""
+    """The base class. `message` describes the problem and `hint` suggests a fix."""
 
     def __init__(self, message: str, *, hint: str = "") -> None:
         super().__init__(message)
@@ -59,7 +28,7 @@ class LockwardenError(Exception):
 
 
 class InputError(LockwardenError):
-    """What the operator gave (an option, a path, a file) cannot be used."""
+    """A user-supplied option, path or file is invalid."""
 
 
 class InvalidAddressError(InputError):
@@ -67,7 +36,7 @@ class InvalidAddressError(InputError):
 
 
 class InvalidVersionError(InputError):
-    """The text is not an exact version, or not version constraints."""
+    """A version or version constraint is invalid."""
 
 
 class InvalidPlatformError(InputError):
@@ -83,30 +52,27 @@ class InvalidFingerprintError(InputError):
 
 
 class ModuleSourceError(InputError):
-    """The clients refuse the source of a module."""
+    """Terraform and OpenTofu would reject this module source address."""
 
 
 class CliConfigError(InputError):
-    """A CLI configuration file cannot be read, so that it is unknown which sources the operator wants."""
+    """A CLI configuration file is unreadable, so the installation sources are unknown."""
 
     def __init__(self, *, diagnostics: tuple[Diagnostic, ...]) -> None:
-        first, more = diagnostics[0], len(diagnostics) - 1
-        suffix = f" (and {more} more file{'s'[: more != 1]})" if more else ""
+        first, remaining = diagnostics[0], len(diagnostics) - 1
+        suffix = f" (and {remaining} more file{'s'[: remaining != 1]})" if remaining else ""
         super().__init__(f"{first}{suffix}", hint=first.hint)
         self.diagnostics = diagnostics
 
 
 class OwnFileError(InputError):
-    """A file of Lockwarden's own cannot be used, so nobody knows what it asks for.
-
-    `path` is as people know the file; all its problems are in `diagnostics`.
-    """
+    """One of Lockwarden's own files is invalid. `path` is its display path, and `diagnostics` lists every problem."""
 
     def __init__(self, *, path: str, diagnostics: tuple[Diagnostic, ...]) -> None:
-        first, more = diagnostics[0], len(diagnostics) - 1
-        suffix = f" (and {more} more problem{'s'[: more != 1]})" if more else ""
-        place = f"{path}:{first.line}" if first.line else path
-        super().__init__(f"{place}: {first.message}{suffix}", hint=first.hint)
+        first, remaining = diagnostics[0], len(diagnostics) - 1
+        suffix = f" (and {remaining} more problem{'s'[: remaining != 1]})" if remaining else ""
+        location = f"{path}:{first.line}" if first.line else path
+        super().__init__(f"{location}: {first.message}{suffix}", hint=first.hint)
         self.path = path
         self.diagnostics = diagnostics
 
@@ -124,7 +90,7 @@ class ModuleLockError(OwnFileError):
 
 
 class MetadataError(InputError):
-    """A metadata file of a registry, or a journal of a backfill, cannot be used."""
+    """A registry metadata file or backfill journal is invalid."""
 
 
 class SettingsError(OwnFileError):
@@ -132,7 +98,7 @@ class SettingsError(OwnFileError):
 
 
 class GitError(InputError):
-    """A git repository, or a file at one of its revisions, cannot be read; `code` is a stable word for why."""
+    """A Git repository or a file at a revision cannot be read. `code` is a stable identifier for the cause."""
 
     def __init__(self, message: str, *, code: str, hint: str = "") -> None:
         super().__init__(message, hint=hint)
@@ -140,7 +106,7 @@ class GitError(InputError):
 
 
 class UnknownRevisionError(GitError):
-    """The repository has no such commit, or no single one, as far as it was cloned."""
+    """A revision is ambiguous or missing from the local clone."""
 
 
 class LockFileError(InputError):
@@ -152,41 +118,41 @@ class LockFileError(InputError):
 
 
 class LockFileInvalidError(LockFileError):
-    """The clients would refuse the lock file, or its content is uncertain; all its problems are in `diagnostics`."""
+    """The lock file is invalid or failed the parser cross-check. `diagnostics` lists every problem."""
 
     def __init__(self, *, path: str, diagnostics: tuple[Diagnostic, ...]) -> None:
-        first, more = diagnostics[0], len(diagnostics) - 1
-        suffix = f" (and {more} more problem{'s'[: more != 1]})" if more else ""
+        first, remaining = diagnostics[0], len(diagnostics) - 1
+        suffix = f" (and {remaining} more problem{'s'[: remaining != 1]})" if remaining else ""
         super().__init__(f"{path}:{first.line}: {first.message}{suffix}", path=path, hint=first.hint)
         self.diagnostics = diagnostics
 
 
 class LockFileEditError(LockwardenError):
-    """An edited lock file does not say exactly what was decided, so it must not be written."""
+    """An edited lock file does not match the requested changes and must not be saved."""
 
 
 class MetadataEditError(LockwardenError):
-    """An edited metadata file would not say exactly what was to be filled in, so it must not be written."""
+    """An edited metadata file does not match the requested changes and must not be saved."""
 
 
 class OwnFileEditError(LockwardenError):
-    """An edited policy, record or configuration would not say exactly what it should, so it must not be written."""
+    """An edited policy, approvals or configuration file does not match the request and must not be saved."""
 
 
 class FileChangedError(LockwardenError):
-    """The file on disk is no longer the one that was read, so nothing was written."""
+    """The file changed on disk after it was read, so nothing was written."""
 
 
 class LockFileChangedError(FileChangedError):
-    """The lock file on disk is no longer the one that was read, so nothing was written."""
+    """The lock file changed on disk after it was read, so nothing was written."""
 
 
 class SaveError(LockwardenError):
-    """A file could not be written; the old one is still whole."""
+    """A file could not be written. The original is intact."""
 
 
 class Stage(LabelledEnum):
-    """The request of a source during which something went wrong."""
+    """The step at which querying a source failed."""
 
     DISCOVERY = "service discovery", "service discovery"
     VERSIONS = "list of versions", "list of versions"
@@ -201,13 +167,13 @@ class Stage(LabelledEnum):
 
 
 class SourceError(LockwardenError):
-    """One source failed at one `stage`; the other sources go on."""
+    """One source failed at `stage`. The audit continues with the others."""
 
     def __init__(self, message: str, *, stage: Stage, hint: str = "", code: ProblemCode | None = None) -> None:
         super().__init__(message, hint=hint)
         self.stage = stage
         self.code = code
-        """What a problem that tells of it has as its code; None where none ever does."""
+        """The problem code to report, or None if this error is never reported as a problem."""
         self.host = ""
         self.status: int | None = None
         self.server_message = ""
@@ -238,23 +204,23 @@ OWN_REFUSALS: Final = frozenset(
         ProblemCode.URL_REFUSED,
     }
 )
-"""Codes of failures that no client has: rules and limits of this program's own."""
+"""Failures caused by Lockwarden's own rules and limits, which Terraform and OpenTofu would not encounter."""
 
 
 class NotThereError(SourceError):
-    """The source answered that it does not have what was asked for."""
+    """The source responded that it does not have the requested item."""
 
 
 class NoAnswerError(SourceError):
-    """The source could not be asked or did not answer, so its silence proves nothing."""
+    """The source could not be queried. This does not prove that the item is missing."""
 
 
 class BadAnswerError(SourceError):
-    """The source answered with something that cannot be used or that contradicts itself."""
+    """The source's response is invalid or inconsistent."""
 
 
 class ArchiveError(LockwardenError):
-    """The bytes are not a zip archive whose content can be hashed; their own hash still can."""
+    """An archive's content cannot be read. Its `zh` hash can still be computed."""
 
     def __init__(self, message: str, *, code: ArchiveFault, hint: str = "") -> None:
         super().__init__(message, hint=hint)
@@ -262,4 +228,4 @@ class ArchiveError(LockwardenError):
 
 
 class ToolError(LockwardenError):
-    """A program that is needed is missing or failed in a way that says nothing about its input."""
+    """A required program, such as gpg or Git, is missing or failed for a reason unrelated to its input."""

@@ -1,4 +1,4 @@
-"""Full fingerprints of signing keys, as people write them into a policy."""
+"""Parses the OpenPGP key fingerprints in a policy."""
 
 from __future__ import annotations
 
@@ -13,25 +13,24 @@ _KEY_ID_LENGTHS: Final = frozenset({8, 16})
 _VERSION_3_DIGITS: Final = 32
 _LONGEST: Final = 64
 _LENGTHS: Final = frozenset({40, _LONGEST})
-"""Digits of the fingerprints of version 4 (SHA-1) and of versions 5 and 6 (SHA-256)."""
+"""Fingerprint lengths for version 4 keys (SHA-1) and for versions 5 and 6 (SHA-256)."""
 _GROUPS: Final = LatePattern(r"[0-9A-Fa-f]{4}(?: {1,2}[0-9A-Fa-f]{4})+")
-"""As our screens print them; GnuPG puts two spaces into the middle."""
+"""Groups of four digits, as the TUI shows them. GnuPG puts two spaces in the middle."""
 _DIGITS: Final = LatePattern(r"(?:0[xX])?(?P<digits>[0-9A-Fa-f]+)")
 _SHOWN: Final = 100
 _WHERE: Final = Hint("write the full fingerprint; lockwarden keys prints it", Action.SHOW_FINGERPRINT)
 
 
 def read_fingerprint(text: str, *, known: Iterable[str] = ()) -> str:
-    """All digits of a fingerprint, upper case; groups of four digits may stand apart.
+    """Normalise a full fingerprint to upper case without spaces. Raises InvalidFingerprintError.
 
-    A key ID is refused, because anyone can make another key with the same one; the hint names the fingerprint among the
-    `known` ones that it is the end of. Raises InvalidFingerprintError.
+    Key IDs are rejected because they can be forged. If one matches a fingerprint in `known`, the hint suggests it.
     """
     match = _DIGITS.fullmatch(text.replace(" ", "") if _GROUPS.fullmatch(text) else text)
     if match is None:
-        shown = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+        excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
         raise InvalidFingerprintError(
-            f"“{shown}” is not a key's fingerprint, which has 40 or 64 hexadecimal digits", hint=_WHERE
+            f"“{excerpt}” is not a key's fingerprint, which has 40 or 64 hexadecimal digits", hint=_WHERE
         )
     digits = match["digits"].upper()
     if len(digits) in _LENGTHS:
@@ -48,11 +47,11 @@ def _what_it_is(digits: str) -> str:
 
 
 def _to_write(digits: str, known: Iterable[str]) -> str:
-    """The hint: the one known fingerprint with this key ID, which the later versions take from its beginning."""
+    """Suggest the only known fingerprint with this key ID, which is a prefix for version 5 and later."""
     if len(digits) in _KEY_ID_LENGTHS:
-        holders = {each for each in known if _has_id(each, digits)}
-        if len(holders) == 1:
-            return f"write the full fingerprint: {holders.pop()}"
+        matches = {fingerprint for fingerprint in known if _has_id(fingerprint, digits)}
+        if len(matches) == 1:
+            return f"write the full fingerprint: {matches.pop()}"
     return _WHERE
 
 

@@ -1,7 +1,7 @@
-"""Addresses as the clients take them apart: the rules of go-getter 1.8.6, and of Go's `net/url` beneath it.
+"""Parses source addresses as Terraform and OpenTofu do, following go-getter 1.8.6 and Go's `net/url`.
 
-They differ from what other readers of URLs do: a fragment ends everything, a query keeps only the pairs that can be
-read, and the first value of a name counts.
+Unlike in some URL parsers, `#` always starts the fragment, malformed query parameters are dropped, and the first value
+of a repeated parameter wins.
 """
 
 from __future__ import annotations
@@ -27,51 +27,51 @@ _BAD_ESCAPE: Final = re.compile(r"%(?![0-9A-Fa-f]{2})")
 
 
 class GoUrl(Struct, frozen=True, kw_only=True):
-    """A URL as Go reads it. The user information may be a secret."""
+    """A URL as Go parses it. `user` may contain a secret."""
 
     scheme: str
-    """Lower case; empty where there is none."""
+    """Lower case, or empty if there is no scheme."""
     user: str | None
     host: str
-    """With its port."""
+    """Includes the port."""
     path: str
-    """Decoded; of an opaque URL, what follows the colon."""
+    """Percent-decoded. For an opaque URL, the text after the colon."""
     query: tuple[tuple[str, str], ...]
-    """The pairs that can be read, decoded, in order."""
+    """The valid parameters, decoded and in order."""
     opaque: bool = False
     """Whether no slash follows the scheme."""
 
     def first(self, name: str) -> str:
-        """The first value of a name in the query, or the empty string."""
+        """Return the first value of a query parameter, or an empty string."""
         return next((value for key, value in self.query if key == name), "")
 
 
 def forced_getter(text: str) -> tuple[str, str]:
-    """The getter before `::`, or the empty string, and the rest."""
+    """Split `getter::address`. The getter is empty if there is none."""
     match = _FORCED.fullmatch(text)
     return (match[1], match[2]) if match else ("", text)
 
 
 def split_subdirectory(text: str) -> tuple[str, str]:
-    """The address with its query, and the cleaned path behind the first `//` that is not a scheme's."""
+    """Split off the `//subdirectory` suffix, leaving the query with the address."""
     stop = text.find("?") if "?" in text else len(text)
-    begin = text.find("://", 0, stop)
-    begin = 0 if begin < 0 else begin + 3
-    at = text.find("//", begin, stop)
-    if at < 0:
+    start = text.find("://", 0, stop)
+    start = 0 if start < 0 else start + 3
+    index = text.find("//", start, stop)
+    if index < 0:
         return text, ""
-    path, mark, query = text[at + 2 :].partition("?")
-    return f"{text[:at]}{mark}{query}", cleaned(path) if path else ""
+    path, mark, query = text[index + 2 :].partition("?")
+    return f"{text[:index]}{mark}{query}", cleaned(path) if path else ""
 
 
 def cleaned(path: str) -> str:
-    """A path without empty parts and detours, as Go's `path.Clean` makes it."""
+    """Normalise a path like Go's `path.Clean`."""
     clean = posixpath.normpath(path)
     return clean[1:] if clean.startswith("//") else clean
 
 
 def read_url(text: str) -> GoUrl | None:
-    """The URL; None for what Go refuses to read as one. A text without a scheme can be one, too."""
+    """Parse a URL with an optional scheme. Returns None if Go would reject it."""
     text, _, fragment = text.partition("#")
     if _BAD_ESCAPE.search(fragment):
         return None
@@ -89,9 +89,9 @@ def read_url(text: str) -> GoUrl | None:
     if rest.startswith("//") and (scheme or not rest.startswith("///")):
         authority, slash, rest = rest[2:].partition("/")
         rest = slash + rest
-        before, at, host = authority.rpartition("@")
-        user = before if at else None
-        if not _HOST.fullmatch(host) or not _USER.fullmatch(before) or _BAD_ESCAPE.search(before):
+        userinfo, separator, host = authority.rpartition("@")
+        user = userinfo if separator else None
+        if not _HOST.fullmatch(host) or not _USER.fullmatch(userinfo) or _BAD_ESCAPE.search(userinfo):
             return None
     return _url(scheme, user, host, rest, query)
 
@@ -104,7 +104,7 @@ def _url(scheme: str, user: str | None, host: str, path: str, query: str, *, opa
 
 
 def read_query(query: str) -> list[tuple[str, str]]:
-    """The pairs of a query. One that has a semicolon or an escape sequence that is none is left out, as in Go."""
+    """Parse a query string. As in Go, parameters with a semicolon or an invalid escape are dropped."""
     pairs = []
     for pair in query.split("&"):
         if pair and ";" not in pair and not _BAD_ESCAPE.search(pair):
@@ -114,9 +114,6 @@ def read_query(query: str) -> list[tuple[str, str]]:
 
 
 def percent_decoded(text: str) -> str:
-    """The text with its escape sequences replaced; what is no UTF-8 then is kept as it is, byte by byte.
-
-    HCL can write half a surrogate pair, which is none.
-    """
-    data = _ESCAPE.sub(lambda found: bytes([int(found[1], 16)]), text.encode("utf-8", "surrogatepass"))
+    """Decode percent escapes, preserving invalid UTF-8 and the lone surrogates that HCL strings can contain."""
+    data = _ESCAPE.sub(lambda match: bytes([int(match[1], 16)]), text.encode("utf-8", "surrogatepass"))
     return data.decode("utf-8", "surrogateescape")

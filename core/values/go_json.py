@@ -1,9 +1,9 @@
-"""JSON answers of registries and mirrors, read the way the clients (Go's encoding/json) read them.
+"""Decodes registry and mirror responses with the semantics of Go's encoding/json.
 
-Property names match in any case, unknown properties are ignored, `null` leaves a text or a number as it is and empties
-anything else, and only the first JSON value of the body counts, unless the clients read that document as a whole. A
-property that comes twice adds to an object, is read over a list element by element, and replaces anything else. Text
-that is not UTF-8 is replaced, never refused. A value of the wrong type is an error, with its path in the document.
+Keys match case-insensitively, and unknown keys are ignored. `null` leaves strings and numbers unchanged and clears
+other types. A duplicate key merges objects, overlays lists element by element and replaces other values. By default,
+data after the first JSON value is ignored. Invalid UTF-8 is replaced. A type mismatch is an error that includes its
+path.
 """
 
 from __future__ import annotations
@@ -19,47 +19,48 @@ from msgspec import inspect
 
 _BLANKS: Final = " \t\r\n"
 MAX_VALUES: Final = 500_000
-"""Values in a body, roughly: commas and opening brackets, also those in texts. A value needs some hundred bytes of
-memory, however small it is written. The longest honest lists, of the versions of a provider, have some ten thousand."""
+"""Maximum values per body, estimated by counting all commas and opening brackets.
+
+Each value needs a few hundred bytes of memory. The longest real version lists have tens of thousands.
+"""
 _UNSET_BY_NULL: Final = (inspect.UnionType, inspect.ListType, inspect.VarTupleType, inspect.DictType, inspect.AnyType)
-"""Types of members that `null` sets back to nothing: what are pointers, slices, maps and interfaces to the clients."""
+"""The types that `null` resets, which correspond to Go's pointers, slices, maps and interfaces."""
 _ONE_AT_A_TIME: Final = Lock()
-"""msgspec crashes where two threads are the first to read into the same types."""
+"""msgspec crashes if two threads initialise the same type concurrently."""
 _T = TypeVar("_T")
 
 
 class BodyError(ValueError):
-    """The body cannot be used as the answer it should be; the message is the end of a sentence that starts “it …”."""
+    """A response body is invalid. The message has no subject, so callers prefix one, such as "the response"."""
 
 
 class BodyLimitError(BodyError):
-    """The body passes a limit of this reader. It says nothing of what the clients make of it."""
+    """The body exceeds one of Lockwarden's limits. Terraform and OpenTofu may still accept it."""
 
 
 class _Members(tuple[tuple[str, Any], ...]):
-    """The members of a JSON object in their order, those that come twice included."""
+    """The members of a JSON object in order, including duplicates."""
 
     __slots__ = ()
 
 
 def read_json(body: bytes, into: type[_T], *, whole: bool = False) -> _T:
-    """Read the first JSON value of `body` as a msgspec Struct (or any type that msgspec can check).
+    """Decode the first JSON value of `body` into a msgspec type. This does not authenticate the content.
 
-    `whole` is for what the clients read by `json.Unmarshal` and not by a decoder: nothing may follow that value.
-    Raises BodyError. That a body can be read says nothing about the truth of it.
+    `whole` rejects trailing data, like Go's `json.Unmarshal`. Raises BodyError.
     """
-    shaping = _Shaping()
+    normaliser = _Shaping()
     try:
-        shaped = shaping.shaped(_first_value(body, whole=whole), _type_info(cast("Hashable", into)))
+        normalised = normaliser.shaped(_first_value(body, whole=whole), _type_info(cast("Hashable", into)))
         with _ONE_AT_A_TIME:
-            read = msgspec.convert(shaped, into)
+            result = msgspec.convert(normalised, into)
     except msgspec.ValidationError as error:
         raise BodyError(f"is not the JSON that was expected: {error}") from error
     except RecursionError as error:
         raise BodyLimitError("is JSON that is nested too deep") from error
-    if shaping.wrong:
+    if normaliser.wrong:
         raise BodyError("is not the JSON that was expected: what comes twice is of a wrong type the first time")
-    return read
+    return result
 
 
 @cache
@@ -68,7 +69,7 @@ def _type_info(into: type[object]) -> inspect.Type:
 
 
 def looks_like_html(body: bytes) -> bool:
-    """Whether the body is a web page, such as the log-in page of a proxy, rather than data."""
+    """Check whether the body is a web page, such as a proxy's login page."""
     start = body[:512].lstrip(b"\xef\xbb\xbf \t\r\n").lower()
     return start.startswith((b"<!doctype html", b"<html", b"<head", b"<body", b"<!--", b"<script", b"<title"))
 
@@ -87,9 +88,9 @@ def _first_value(body: bytes, *, whole: bool) -> Any:
     try:
         value, end = decoder.raw_decode(text, start)
     except json.JSONDecodeError as error:
-        where = f"line {error.lineno} column {error.colno}"
-        raise BodyError(f"is not JSON, or not all of it: {error.msg} at {where}") from error
-    except ValueError as error:  # a number with more digits than Python converts, or a constant refused below
+        location = f"line {error.lineno} column {error.colno}"
+        raise BodyError(f"is not JSON, or not all of it: {error.msg} at {location}") from error
+    except ValueError as error:  # an integer too long for Python to convert, or NaN or Infinity
         raise BodyError(f"is not JSON that can be used: {error}") from error
     if whole and text[end:].strip(_BLANKS):
         raise BodyError("has something behind the end of its JSON value")
@@ -101,16 +102,16 @@ def _refuse_constant(name: str) -> NoReturn:
 
 
 class _Array(list[Any]):
-    """A list as it was read so far. Go reads a list that comes again over the one before it, element by element."""
+    """Emulates a Go slice, whose backing array is reused when a key is repeated."""
 
     def __init__(self) -> None:
         super().__init__()
         self.behind: list[Any] = []
-        """Elements of longer lists before this one, the next one last: a longer list after it is read over them."""
+        """A stack of elements left over from earlier, longer lists. A later list is decoded on top of them."""
 
 
 class _Nothing:
-    """In place of what was read before, where nothing was."""
+    """Marks a member that has no earlier value."""
 
 
 _NOTHING: Final = _Nothing()
@@ -120,18 +121,18 @@ _OF_JSON: Final[tuple[tuple[type[inspect.Type], tuple[type, ...]], ...]] = (
     (inspect.IntType, (int,)),
     (inspect.FloatType, (int, float)),
 )
-"""Expected types, and those that the reader of JSON has for them."""
+"""The Python types that are accepted for each expected scalar type."""
 
 
 class _Shaping:
-    """Settles names, repeated members and nulls of one body for the expected types; wrong types pass through."""
+    """Resolves key case, duplicates and nulls for the expected types. Mismatched values pass through."""
 
     def __init__(self) -> None:
         self.wrong = False
-        """Whether anything was of a wrong type. Then the clients refuse the body, whatever comes over it later."""
+        """Go rejects the body after any type error, even if a duplicate key overwrites the value."""
 
     def shaped(self, value: Any, expected: inspect.Type, before: Any = _NOTHING) -> Any:
-        """The value; `before` is what the same member was when it came before, and is changed."""
+        """Normalise a value. `previous` is the value of an earlier duplicate key and may be modified."""
         match expected:
             case inspect.UnionType(types=types):
                 return None if value is None else self.shaped(value, _first_real(types), before)
@@ -146,7 +147,9 @@ class _Shaping:
             case inspect.StrType() if value is None:
                 return before if isinstance(before, str) else ""
             case _:
-                self.wrong |= any(isinstance(expected, kind) and type(value) not in read for kind, read in _OF_JSON)
+                self.wrong |= any(
+                    isinstance(expected, kind) and type(value) not in accepted for kind, accepted in _OF_JSON
+                )
                 return _plain(value)
 
     def _struct(self, value: Any, cls: type, before: Any) -> Any:
@@ -154,12 +157,12 @@ class _Shaping:
             return self._wrong(value)
         fields, folded = _fields(cls)
         members: dict[str, Any] = before if isinstance(before, dict) else {}
-        for written, each in value or ():
-            name = written if written in fields else folded.get(_folded(written))
+        for key, member in value or ():
+            name = key if key in fields else folded.get(_folded(key))
             if name is None:
                 continue
-            if each is not None:
-                members[name] = self.shaped(each, fields[name], members.get(name, _NOTHING))
+            if member is not None:
+                members[name] = self.shaped(member, fields[name], members.get(name, _NOTHING))
             elif isinstance(fields[name], _UNSET_BY_NULL):
                 members.pop(name, None)
         return members
@@ -168,18 +171,18 @@ class _Shaping:
         if not isinstance(value, _Members | None):
             return self._wrong(value)
         members: dict[str, Any] = before if isinstance(before, dict) else {}
-        members.update((_text(name), self.shaped(each, inner)) for name, each in value or ())
+        members.update((_text(name), self.shaped(member, inner)) for name, member in value or ())
         return members
 
     def _list(self, value: Any, inner: inspect.Type, before: Any) -> Any:
         if not isinstance(value, list | None):
             return self._wrong(value)
         array = before if value and isinstance(before, _Array) else _Array()
-        for index, each in enumerate(value or ()):
+        for index, element in enumerate(value or ()):
             if index < len(array):
-                array[index] = self.shaped(each, inner, array[index])
+                array[index] = self.shaped(element, inner, array[index])
             else:
-                array.append(self.shaped(each, inner, array.behind.pop() if array.behind else _NOTHING))
+                array.append(self.shaped(element, inner, array.behind.pop() if array.behind else _NOTHING))
         while len(array) > len(value or ()):
             array.behind.append(array.pop())
         return array
@@ -190,14 +193,14 @@ class _Shaping:
 
 
 def _first_real(types: tuple[inspect.Type, ...]) -> inspect.Type:
-    return next(each for each in types if not isinstance(each, inspect.NoneType))
+    return next(member for member in types if not isinstance(member, inspect.NoneType))
 
 
 @cache
 def _fields(cls: type) -> tuple[dict[str, inspect.Type], dict[str, str]]:
-    """The types of a struct's members by their names, and those names by what is compared."""
-    described = cast("inspect.StructType", _type_info(cls))
-    fields = {field.encode_name: field.type for field in described.fields}
+    """Return a struct's field types by name, and its field names by their case-folded form."""
+    struct_type = cast("inspect.StructType", _type_info(cls))
+    fields = {field.encode_name: field.type for field in struct_type.fields}
     return fields, {_folded(name): name for name in fields}
 
 
@@ -209,9 +212,9 @@ def _folded(name: str) -> str:
 def _plain(value: Any) -> Any:
     match value:
         case _Members():
-            return {_text(name): _plain(each) for name, each in value}
+            return {_text(name): _plain(child) for name, child in value}
         case list():
-            return [_plain(each) for each in value]
+            return [_plain(child) for child in value]
         case str():
             return _text(value)
         case _:
@@ -219,7 +222,7 @@ def _plain(value: Any) -> Any:
 
 
 def _text(value: str) -> str:
-    """The text without lone halves of surrogate pairs, which JSON can escape and no encoding can write."""
+    """Replace lone surrogates, which JSON can escape but UTF-8 cannot encode."""
     if value.isascii():
         return value
     return value.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "replace")

@@ -1,7 +1,7 @@
-"""Hash strings `SCHEME:VALUE` and the two schemes that can match: `zh` of an archive's bytes, `h1` of its content.
+"""Package hashes of the form `SCHEME:VALUE`.
 
-`h1` is the Go modules' "Hash1" (golang.org/x/mod/sumdb/dirhash) over file names and contents; `zh` is the SHA-256 of
-the zip file itself. Neither covers modes or times.
+`h1` is Go's "Hash1" (golang.org/x/mod/sumdb/dirhash) of file names and contents, without modes or times. `zh` is the
+SHA-256 of the zip file itself.
 """
 
 from __future__ import annotations
@@ -25,15 +25,15 @@ _ZH_VALUE: Final = re.compile(r"[0-9a-f]{64}\Z")
 
 
 class Hash(Struct, frozen=True, order=True):
-    """One hash of a package. Equality is byte equality of the whole string, as in the clients."""
+    """A package hash. As in Terraform, hashes are compared as exact strings."""
 
     text: str
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read `SCHEME:VALUE`; neither the scheme nor the value is validated, as in the clients.
+        """Parse `SCHEME:VALUE`. As in Terraform, neither part is validated.
 
-        Raises InvalidHashError when there is no colon with at least one character before it.
+        Raises InvalidHashError if the scheme or colon is missing.
         """
         if text.find(":") < 1:
             raise InvalidHashError(
@@ -44,29 +44,27 @@ class Hash(Struct, frozen=True, order=True):
 
     @property
     def scheme(self) -> str:
-        """What stands before the first colon."""
         return self.text.partition(":")[0]
 
     @property
     def value(self) -> str:
-        """What stands after the first colon."""
         return self.text.partition(":")[2]
 
     @property
     def flaw(self) -> str:
-        """Why no package can ever match this hash, or the empty string when one could."""
+        """Why this hash cannot match any package. Empty for a well-formed hash."""
         return _flaw_of(self.text)
 
     @property
     def usable(self) -> bool:
-        """Whether some package could match it, so that an entry with it protects anything."""
+        """Whether this is a well-formed hash with a known scheme."""
         return not self.flaw
 
     def __str__(self) -> str:
         return self.text
 
 
-@lru_cache(maxsize=16_384)  # many lock files hold the same hashes, and each is asked about again and again
+@lru_cache(maxsize=16_384)  # the same hashes are checked repeatedly across lock files
 def _flaw_of(text: str) -> str:
     scheme, _, value = text.partition(":")
     if scheme not in PREFERRED_SCHEMES:
@@ -87,15 +85,14 @@ def _is_h1_value(value: str) -> bool:
 
 
 def zh_of_digest(digest: bytes) -> Hash:
-    """The `zh` of an archive, from the SHA-256 digest (32 bytes) of its file."""
+    """Convert the 32-byte SHA-256 digest of an archive to its `zh` hash."""
     return Hash(f"{ZH}:{digest.hex()}")
 
 
 def h1_of_members(members: Iterable[tuple[bytes, bytes]]) -> Hash:
-    """The `h1` over (name, SHA-256 digest of the content) pairs, names as the raw bytes they are stored as.
+    """Compute the `h1` of (raw name, SHA-256 digest) pairs, sorted bytewise by name.
 
-    The pairs are listed in the byte order of their names. Raises ValueError for a name with a line feed, which the
-    algorithm cannot list.
+    Raises ValueError if a name contains a newline, which the algorithm cannot represent.
     """
     listing = hashlib.sha256()
     for name, digest in sorted(members, key=lambda member: member[0]):

@@ -8,7 +8,7 @@ from typing import Self
 
 
 class Action(Enum):
-    """What a hint tells the user to do. The TUI has one template for each member."""
+    """The action that a hint suggests. The TUI has one template for each member."""
 
     ACCEPT_MOVED_MODULE = auto()
     ADD_OCI_SOURCE = auto()

@@ -1,4 +1,4 @@
-"""Regular expressions that are compiled when they are first used: most commands use few of the many that there are."""
+"""Lazily compiled regular expressions. Most commands use only a few, so this shortens startup."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import AnyStr, Generic
 
 
 class LatePattern(Generic[AnyStr]):
-    """A pattern with the questions that are asked of one; what is no pattern shows at the first question."""
+    """A subset of `re.Pattern` that compiles on first use. An invalid pattern raises only then."""
 
     _text: AnyStr
 
@@ -22,21 +22,16 @@ class LatePattern(Generic[AnyStr]):
         return re.compile(self._text, self._flags)
 
     def match(self, text: AnyStr, position: int = 0) -> re.Match[AnyStr] | None:
-        """As `re.Pattern` does it."""
         return self._compiled.match(text, position)
 
     def fullmatch(self, text: AnyStr) -> re.Match[AnyStr] | None:
-        """As `re.Pattern` does it."""
         return self._compiled.fullmatch(text)
 
     def search(self, text: AnyStr) -> re.Match[AnyStr] | None:
-        """As `re.Pattern` does it."""
         return self._compiled.search(text)
 
     def finditer(self, text: AnyStr) -> Iterator[re.Match[AnyStr]]:
-        """As `re.Pattern` does it."""
         return self._compiled.finditer(text)
 
     def sub(self, replacement: AnyStr | Callable[[re.Match[AnyStr]], AnyStr], text: AnyStr) -> AnyStr:
-        """As `re.Pattern` does it."""
         return self._compiled.sub(replacement, text)

@@ -1,8 +1,8 @@
-"""Line ends that a checkout may convert: a file of the working tree is what was committed whichever of them it has."""
+"""Normalises line endings, so that Git's CRLF conversion is not mistaken for a change."""
 
 from __future__ import annotations
 
 
 def with_line_feeds(data: bytes) -> bytes:
-    """A text as git keeps it, a line feed at the end of each line; a carriage return by itself stays."""
+    """Convert line endings as Git does on commit. A lone CR is preserved."""
     return data.replace(b"\r\n", b"\n")

@@ -1,4 +1,4 @@
-"""Locations of mirrors: how they are spelt, and when that of a source and that of a rule mean the same mirror."""
+"""Parses and normalises mirror locations, so that policy rules can be matched to sources."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from lockwarden.core.values.oci_templates import UriTemplate
 from lockwarden.core.values.urls import host_from, is_loopback, is_named
 
 MAX_LENGTH: Final = 4_096
-"""Characters in what stands for one source."""
+"""Maximum length of a source specification."""
 
 SCHEME: Final = LatePattern(r"(?P<scheme>[A-Za-z][A-Za-z0-9+.-]*)://")
 
 FolderOf = Callable[[str, Path], Path]
-"""Makes an absolute path of the name of a folder and the folder that a relative one starts at."""
+"""Resolves a directory name against a base directory."""
 
 _LOCAL_PREFIXES: Final = ("plugin-cache:", "installed:")
 _MIRRORS: Final = (
@@ -35,11 +35,10 @@ _AS_THEY_ARE: Final = "".join(map(chr, range(0x21, 0x7F))).translate(str.maketra
 
 
 def comparable_location(location: str) -> str:
-    """The location in a form that is equal for equal mirrors, however they came to be among the sources.
+    """Normalise a mirror location for comparison.
 
-    The template of an OCI mirror may have the form of options, `{type}`, or of the CLI configuration, `${type}`; a URL
-    may have been through a URL library or not. Two that differ may still be the same server; folders are compared as
-    they are written, links are not followed.
+    This equates `{type}` with `${type}` in OCI templates, and URLs with their percent-encoded forms. Different results
+    may still refer to the same mirror: for example, symlinks in directory paths are not resolved.
     """
     if location.startswith("oci://"):
         return _TEMPLATE_NAME.sub(r"\1", location)
@@ -49,16 +48,15 @@ def comparable_location(location: str) -> str:
 
 
 def folder_as_written(text: str, directory: Path) -> Path:
-    """The folder as an absolute path, by the names alone: `..` takes one away, wherever a link of that name leads."""
+    """Resolve a path against `directory` without following symlinks, even before `..`."""
     return Path(os.path.normpath(directory / text))
 
 
 def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = folder_as_written) -> str:
-    """The location that a source has for the mirror that a rule names; a relative folder is relative to `directory`.
+    """Parse the mirror in a policy rule into a source location, resolving relative paths against `directory`.
 
-    Only `folder_of` may ask anything. Where the location is compared with a source's, it is the one that sources are
-    spelt with. Raises InputError; the message never repeats a URL, which may
-    hold a password.
+    Only `folder_of` may perform I/O. To compare the result with a source, pass the resolver that sources use. Raises
+    InputError without quoting the URL, which may contain a password.
     """
     if not text.strip() or "\0" in text or len(text) > MAX_LENGTH:
         raise InputError("a mirror must be named by a text of at most a few thousand characters", hint=_MIRRORS)
@@ -79,10 +77,10 @@ def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = folder_
 
 
 def why_no_client_asks(url: str) -> str:
-    """Why both clients end as soon as they want something of the network mirror at a URL; empty where they do not.
+    """Explain why `init` would reject a network mirror's hostname, or return an empty string.
 
-    They look for its token by the rules for the host of a provider's address, which not every host of a URL keeps to;
-    punycode and dots at the end are the exceptions. Whatever a URL says beside its host is left out of the words.
+    To look up credentials, `init` validates it like a provider hostname, except that punycode and trailing dots are
+    allowed. The message quotes only the host.
     """
     host = urlsplit(url).netloc.rpartition("@")[2]
     if host.startswith("["):
@@ -96,9 +94,9 @@ def why_no_client_asks(url: str) -> str:
 
 
 def network_mirror_location(text: str, scheme: str, insecure_hosts: frozenset[str], *, forms: str) -> str:
-    """The location of the network mirror at a URL of this scheme; `forms` says what else could be written.
+    """Validate and normalise a network mirror URL. `forms` is a hint that lists the accepted formats.
 
-    Raises InputError; the message never repeats the URL, which may hold a password.
+    Raises InputError without quoting the URL, which may contain a password.
     """
     if scheme not in {"https", "http"}:
         raise InputError(f"“{scheme}://” does not stand for any kind of source", hint=forms)
@@ -112,7 +110,7 @@ def network_mirror_location(text: str, scheme: str, insecure_hosts: frozenset[st
 
 
 def oci_mirror_location(template: str) -> str:
-    """A template in the form that audits take. Messages never repeat a template with a password in it."""
+    """Validate and normalise an OCI mirror template. Errors never quote credentials."""
     _, at, registry = template.partition("/")[0].rpartition("@")
     if at:
         raise InputError(
@@ -123,7 +121,7 @@ def oci_mirror_location(template: str) -> str:
 
 
 def _checked_url(text: str, forms: str) -> tuple[SplitResult, str]:
-    """The parts of a mirror's URL, and its host and port in comparison form. Messages never repeat the text."""
+    """Return a mirror URL's parts and normalised host. Errors never quote credentials or the query."""
     try:
         parts = urlsplit(text)
         host = host_from(parts.netloc.rpartition("@")[2])
@@ -139,7 +137,7 @@ def _checked_url(text: str, forms: str) -> tuple[SplitResult, str]:
             f"the URL of the network mirror at {host} has a query or a fragment, which the protocol does not know",
             hint="leave out everything from the “?” or “#” on",
         )
-    # Of the whole text: the parts are without tabs and line ends.
+    # Check the original text, because urlsplit strips tabs and newlines.
     if any(char.isspace() or not char.isprintable() for char in text):
         raise InputError(
             f"the URL of the network mirror at {host} has a space or a control character",

@@ -1,7 +1,7 @@
-"""Names in OCI registries: repositories, tags and digests, and which tag stands for which version.
+"""OCI repository names, tags and digests.
 
-Grammar: OCI Distribution Specification 1.1, "Pulling manifests". How versions are written as tags: OpenTofu, "Provider
-mirrors in OCI registries".
+The grammar follows "Pulling manifests" in the OCI Distribution Specification 1.1. Versions map to tags as in OpenTofu's
+"Provider mirrors in OCI registries".
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.versions import Version
 
 MAX_NAME: Final = 255
-"""Characters in a registry and a repository's path together."""
+"""Maximum combined length of the registry and repository path."""
 _DOCKER_HUB: Final = "docker.io"
 _DOCKER_HUB_HOST: Final = "registry-1.docker.io"
 
@@ -33,15 +33,13 @@ _FORM: Final = "a repository looks like registry.example.test/path/of/lower-case
 
 
 class OciRepository(Struct, frozen=True):
-    """One repository of one registry."""
-
     domain: str
-    """The registry as it was written, with an optional port; credentials are looked up by it, case and all."""
+    """The registry and optional port, exactly as written, because credential lookup is case-sensitive."""
     path: str
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read `REGISTRY[:PORT]/PATH`. Raises InputError, which repeats the text."""
+        """Parse `REGISTRY[:PORT]/PATH`. Raises InputError, whose message quotes the input."""
         domain, slash, path = text.partition("/")
         if not slash or len(text) > MAX_NAME:
             raise InputError(f"“{text[:MAX_NAME]}” is not an OCI repository", hint=_FORM)
@@ -53,7 +51,7 @@ class OciRepository(Struct, frozen=True):
 
     @property
     def host(self) -> str:
-        """The host that is really asked: Docker Hub's registry has another name than its images."""
+        """The host to connect to, which differs from `domain` for Docker Hub."""
         return _DOCKER_HUB_HOST if self.domain == _DOCKER_HUB else self.domain
 
     def __str__(self) -> str:
@@ -61,7 +59,7 @@ class OciRepository(Struct, frozen=True):
 
 
 class Digest(Struct, frozen=True):
-    """The name of some bytes in a registry: the algorithm and the digest of the bytes by it."""
+    """An OCI content digest."""
 
     algorithm: str
     value: str
@@ -69,7 +67,7 @@ class Digest(Struct, frozen=True):
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read `ALGORITHM:HEXADECIMAL` for sha256, sha384 or sha512. Raises ValueError with the end of a sentence."""
+        """Parse `ALGORITHM:HEX` for sha256, sha384 or sha512. Raises ValueError."""
         algorithm, colon, value = text.partition(":")
         if not colon or not algorithm:
             raise ValueError(f"“{text[:MAX_NAME]}” is not a digest")
@@ -81,12 +79,11 @@ class Digest(Struct, frozen=True):
 
     @classmethod
     def of(cls, content: bytes, algorithm: str = "sha256") -> Self:
-        """The digest of some bytes."""
         return cls(algorithm, hashlib.new(algorithm, content).hexdigest())
 
     @property
     def zh(self) -> Hash | None:
-        """The `zh` of an archive with this digest; None unless it is a SHA-256, the only one that `zh` knows."""
+        """The equivalent `zh` hash, or None if the algorithm is not SHA-256."""
         return Hash(f"{ZH}:{self.value}") if self.algorithm == "sha256" else None
 
     def __str__(self) -> str:
@@ -107,17 +104,16 @@ def _is_registry(domain: str) -> bool:
 
 
 def is_tag(text: str) -> bool:
-    """Whether the text can be a tag."""
     return _TAG.fullmatch(text) is not None
 
 
 def tag_of(version: Version) -> str:
-    """The one tag under which the client looks for a version: a tag cannot hold a plus sign. May be no valid tag."""
+    """Return OpenTofu's tag for a version, replacing the `+` that tags forbid. The result is not validated."""
     return str(version).replace("+", "_")
 
 
 def version_of(tag: str) -> Version | None:
-    """The version that a tag stands for, or None: such a tag is nothing to the client, as `latest` and `v1.0.0`."""
+    """Parse a tag as a version. Returns None for tags that OpenTofu ignores, such as `latest` and `v1.0.0`."""
     try:
         return Version.parse(tag.replace("_", "+"))
     except InvalidVersionError:

@@ -1,7 +1,7 @@
-"""How a provider's address leads to its repository in an OCI registry, and which repositories fit that.
+"""Maps provider addresses to OCI repositories, and matches repositories against a template.
 
-The form of options is here: `REGISTRY/{namespace}/{type}`, a URI template of level 1 (RFC 6570), as OpenTofu's
-`-oci-mirror` has it. Other forms come from whoever reads configurations; they only have to fill the port.
+`UriTemplate` implements the command-line syntax `REGISTRY/{namespace}/{type}`, a level 1 URI template (RFC 6570) as in
+OpenTofu's `-oci-mirror`. Other syntaxes implement the `RepositoryNames` protocol.
 """
 
 from __future__ import annotations
@@ -19,13 +19,12 @@ from lockwarden.core.values.oci_references import OciRepository
 
 SYMBOLS: Final = ("hostname", "namespace", "type")
 MAX_LENGTH: Final = 4_096
-"""Characters in a template."""
 _VARIABLE: Final = re.compile(r"\{(?P<name>[A-Za-z0-9_]*)\}")
 _FORM: Final = "write REGISTRY/PATH, in which {hostname}, {namespace} and {type} may stand"
 _PROBE: Final = ProviderAddress(
     Hostname("0probe0hostname0.test", "0probe0hostname0.test"), "0probe0namespace0", "0probe0type0"
 )
-"""A provider whose parts are found again in whatever a template makes of it."""
+"""A sentinel address whose parts can be recognised in an expanded template."""
 _PROBES: Final = {
     _PROBE.hostname.ascii: "hostname",
     _PROBE.namespace: "namespace",
@@ -35,7 +34,7 @@ _ANY_PROBE: Final = re.compile("|".join(map(re.escape, _PROBES)))
 _ANY_PROBE_KEPT: Final = re.compile(f"({_ANY_PROBE.pattern})")
 _VALUE: Final = re.compile(r"[a-z0-9._-]+")
 MOST_TRIES: Final = 50
-"""Ways in which one name is compared with a template in which a symbol comes twice."""
+"""Limits backtracking for templates that repeat a placeholder."""
 
 
 class NamedRepository(Protocol):
@@ -48,12 +47,12 @@ class NamedRepository(Protocol):
 
     @property
     def path(self) -> str:
-        """The repository in it."""
+        """The repository path."""
         ...
 
 
 class RepositoryNames(Protocol):
-    """The port: leads from a provider to its repository."""
+    """A template that maps providers to repositories."""
 
     @property
     def text(self) -> str:
@@ -61,18 +60,18 @@ class RepositoryNames(Protocol):
         ...
 
     def expand(self, address: ProviderAddress) -> NamedRepository:
-        """The repository of a provider. Raises InputError when it can have none."""
+        """Return a provider's repository. Raises InputError if the result is invalid."""
         ...
 
 
 class UriTemplate(Struct, frozen=True):
-    """A template in the form of options."""
+    """A repository template in command-line syntax."""
 
     text: str
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read a template, with or without `oci://` before it. Raises InputError when no repository can come out."""
+        """Parse a template with an optional `oci://` prefix. Raises InputError if it is invalid."""
         template = cls(text.removeprefix("oci://"))
         if template.text.endswith(":"):
             raise InputError(
@@ -91,7 +90,7 @@ class UriTemplate(Struct, frozen=True):
         return template
 
     def expand(self, address: ProviderAddress) -> OciRepository:
-        """The repository of a provider; an unknown name expands to nothing. Raises InputError when it can have none."""
+        """Return a provider's repository, dropping unknown placeholders. Raises InputError if it is invalid."""
         values = {"hostname": address.hostname.ascii, "namespace": address.namespace, "type": address.type}
         return OciRepository.parse(
             _VARIABLE.sub(lambda match: quote(values.get(match["name"], ""), safe="-._~"), self.text)
@@ -99,75 +98,69 @@ class UriTemplate(Struct, frozen=True):
 
 
 def _with_names(message: str) -> str:
-    """A message about the probe, as one about the template."""
+    """Replace the sentinel values in an error message with their placeholders."""
     return _ANY_PROBE.sub(lambda match: f"{{{_PROBES[match[0]]}}}", message)
 
 
 def repository_of(names: RepositoryNames, address: ProviderAddress) -> OciRepository:
-    """The repository of a provider, held against the grammar. Raises InputError."""
-    named = names.expand(address)
-    return OciRepository.parse(f"{named.domain}/{named.path}")
+    """Expand a template and validate the repository name. Raises InputError."""
+    repository = names.expand(address)
+    return OciRepository.parse(f"{repository.domain}/{repository.path}")
 
 
 def registry_of(names: RepositoryNames) -> str | None:
-    """The registry that a template leads to, where it is the same for every provider; None where it is not.
-
-    Raises InputError for a template that leads nowhere.
-    """
+    """Return the template's registry, or None if it depends on the provider. Raises InputError if invalid."""
     domain = names.expand(_PROBE).domain
     return None if _ANY_PROBE.search(domain) else domain
 
 
 def fitting(names: RepositoryNames, paths: Iterable[str]) -> tuple[str, ...]:
-    """The paths to which a template could lead for some provider, by their names alone. Raises InputError likewise.
+    """Return the paths that the template could produce. Raises InputError for an invalid template.
 
-    A registry chooses its names, so that comparing one takes no longer than reading it, or MOST_TRIES where a symbol
-    comes twice; a name that takes more than that is passed over.
+    Paths come from an untrusted registry, so matching takes linear time. If a placeholder is repeated, paths that need
+    more than MAX_MATCH_ATTEMPTS attempts are skipped.
     """
-    shape = _Shape.of(names.expand(_PROBE).path)
-    return tuple(path for path in paths if shape.fits(path))
+    pattern = _Shape.of(names.expand(_PROBE).path)
+    return tuple(path for path in paths if pattern.fits(path))
 
 
 class _Shape(Struct, frozen=True):
-    """What all paths have in common that a template makes: a text, a symbol, a text and so on to the last text."""
+    """A template's path as alternating literals and placeholders, starting and ending with a literal."""
 
     texts: tuple[str, ...]
     symbols: tuple[str, ...]
     repeats: bool
-    """Whether a symbol comes twice."""
 
     @classmethod
     def of(cls, made: str) -> Self:
-        """The shape behind the path that a template makes for the probe."""
         parts = tuple(_ANY_PROBE_KEPT.split(made))
-        symbols = tuple(_PROBES[probe] for probe in parts[1::2])
-        return cls(parts[::2], symbols, repeats=len(set(symbols)) < len(symbols))
+        placeholders = tuple(_PROBES[probe] for probe in parts[1::2])
+        return cls(parts[::2], placeholders, repeats=len(set(placeholders)) < len(placeholders))
 
     def fits(self, path: str) -> bool:
-        """Whether the template makes this path for some values of its symbols."""
         first = self.texts[0]
         return path.startswith(first) and self._fits_from(path, len(first), 0, {}, [MOST_TRIES])
 
     def _fits_from(self, path: str, at: int, index: int, values: dict[str, str], tries: list[int]) -> bool:
-        """The same for what stands from `at` on, where the symbol `index` begins."""
+        """Match the rest of the path, with placeholder `index` starting at `offset`."""
         tries[0] -= 1
         if index == len(self.symbols) or tries[0] < 0:
             return at == len(path) and tries[0] >= 0
-        symbol, text = self.symbols[index], self.texts[index + 1]
-        known = values.get(symbol)
-        if known is not None:
-            follows = at + len(known) + len(text)
-            return path.startswith(known + text, at) and self._fits_from(path, follows, index + 1, values, tries)
+        placeholder, literal = self.symbols[index], self.texts[index + 1]
+        bound = values.get(placeholder)
+        if bound is not None:
+            next_offset = at + len(bound) + len(literal)
+            return path.startswith(bound + literal, at) and self._fits_from(path, next_offset, index + 1, values, tries)
         value = _VALUE.match(path, at)
         if value is None:
             return False
         if index + 1 == len(self.symbols):
-            return at < len(path) - len(text) <= value.end() and path.endswith(text)
-        end = path.find(text, at + 1, value.end() + len(text))
+            return at < len(path) - len(literal) <= value.end() and path.endswith(literal)
+        end = path.find(literal, at + 1, value.end() + len(literal))
         while end >= 0:
-            if self._fits_from(path, end + len(text), index + 1, values | {symbol: path[at:end]}, tries):
+            if self._fits_from(path, end + len(literal), index + 1, values | {placeholder: path[at:end]}, tries):
                 return True
             if not self.repeats:
-                return False  # what a longer value leaves to the next one, that one can take as well
-            end = path.find(text, end + 1, value.end() + len(text))
+                return False  # a longer value cannot help, since the next placeholder can absorb the difference
+            end = path.find(literal, end + 1, value.end() + len(literal))
         return False

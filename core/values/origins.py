@@ -1,4 +1,4 @@
-"""Where a setting comes from, so that people can find it and change it, and which files decided something."""
+"""Tracks which file or environment variable each setting came from."""
 
 from __future__ import annotations
 
@@ -9,31 +9,26 @@ from msgspec import Struct
 
 
 class OriginKind(StrEnum):
-    """The kinds of places that settings come from."""
-
     FILE = "file"
     ENVIRONMENT = "environment variable"
     DEFAULT = "default"
-    """Nobody set it."""
 
 
 class Origin(Struct, frozen=True, order=True):
-    """A file and a line, or an environment variable, or nothing but the clients' default."""
+    """The source of a setting: a file and line, an environment variable, or the default."""
 
     kind: OriginKind
     name: str = ""
     """The path of the file as it was opened, or the name of the variable."""
     line: int = 0
-    """Counted from 1; 0 for the whole file and for what is no file."""
+    """1-based. 0 for a whole file and for other origins."""
 
     @classmethod
     def of_file(cls, path: str, line: int = 0) -> Origin:
-        """A place in a file."""
         return cls(OriginKind.FILE, path, line)
 
     @classmethod
     def of_variable(cls, name: str) -> Origin:
-        """An environment variable."""
         return cls(OriginKind.ENVIRONMENT, name)
 
     def __str__(self) -> str:
@@ -49,14 +44,13 @@ class Origin(Struct, frozen=True, order=True):
 
 
 BY_DEFAULT: Final = Origin(OriginKind.DEFAULT)
-"""The origin of what nobody set."""
 
 
 class UsedFile(Struct, frozen=True, kw_only=True):
-    """A file that was read, so that others can tell whether they have the same."""
+    """An input file and its digest, so that a result can be reproduced."""
 
     path: str
     digest: str
-    """`sha256:` and the digits."""
+    """In the format `sha256:HEX`."""
     revision: str = ""
-    """The whole id of the commit that it was read at; empty for the disk."""
+    """The full ID of the commit it was read from. Empty for the working tree."""

@@ -1,4 +1,4 @@
-"""Platforms `OS_ARCH`, as in `linux_amd64`."""
+"""Target platforms in `OS_ARCH` format, such as `linux_amd64`."""
 
 from __future__ import annotations
 
@@ -33,20 +33,20 @@ POPULARITY: Final = (
     "linux_arm",
     "freebsd_amd64",
 )
-"""Platforms in the usual order of how many people run them; what is not named here comes after, by name."""
+"""Common platforms, most popular first."""
 
 
 class Platform(Struct, frozen=True, order=True):
-    """An operating system and an architecture by Go's names; ordered by system, then architecture."""
+    """An operating system and architecture, using Go's names."""
 
     os: str
     arch: str
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read `OS_ARCH`; like the clients, know no list of names.
+        """Parse `OS_ARCH`. As in Terraform, the names are not checked against a list.
 
-        Raises InvalidPlatformError unless the text is two words around exactly one underscore.
+        Raises InvalidPlatformError unless the text has exactly one underscore and no whitespace.
         """
         os_name, separator, arch = text.partition("_")
         if not separator or "_" in arch or any(char in " \t\r\n" for char in text):
@@ -61,24 +61,24 @@ class Platform(Struct, frozen=True, order=True):
 
 
 def read_platform(text: str) -> Platform:
-    """A platform as people write it into a file of ours: in small letters. Raises InvalidPlatformError."""
+    """Parse a platform in one of Lockwarden's files, where it must be lower case. Raises InvalidPlatformError."""
     platform = Platform.parse(text)
     if not all(part.isascii() and part.isalnum() and part == part.lower() for part in (platform.os, platform.arch)):
-        shown = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+        excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
         raise InvalidPlatformError(
-            f"“{shown}” is not a platform", hint="write it in small letters, such as linux_amd64"
+            f"“{excerpt}” is not a platform", hint="write it in small letters, such as linux_amd64"
         )
     return platform
 
 
 def current_platform() -> Platform:
-    """The platform of this machine, by Go's names."""
+    """Detect this machine's platform."""
     os_name = _platform.system().lower()
     arch = _platform.machine().lower()
     return Platform(_OS_NAMES.get(os_name, os_name), _ARCH_NAMES.get(arch, arch))
 
 
 def by_popularity(platform: Platform) -> tuple[int, str]:
-    """Sort key: the usual order of popularity, then by name."""
+    """Return a sort key that orders by popularity, then by name."""
     name = str(platform)
     return (POPULARITY.index(name) if name in POPULARITY else len(POPULARITY), name)

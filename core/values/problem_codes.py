@@ -1,11 +1,10 @@
-"""The stable codes of all that a report can tell, and of all errors of sources.
+"""The stable codes of all findings and source errors, in one list to keep them unique and easy to find.
 
-Their spelling is public: scripts read it in reports as JSON and SARIF. A new code gets a member here, a meaning in
-`core/reports/meaning_tables`, and with `scripts/problem_codes.py` a row in `docs/problem-codes.md`. Some are made of
-another value: `archive-` of an oddity, `change-` of a kind of change, `image-` and many of `package-` of a fault of an
-archive, and a lock file's of the summary of its diagnostic.
+The values are public API in JSON and SARIF reports. To add a code, add a member here and a description in the problem
+catalogue, then run `make problem-codes`.
 
-It is one long list on purpose: no code twice, and every one to be found by reading a single file from top to bottom.
+Some codes are derived from other enums: `archive-*` from archive anomalies, `change-*` from change kinds, `image-*` and
+many `package-*` from `ArchiveFault`, and lock file codes from `LockFileSummary`.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from enum import StrEnum
 
 
 class ProblemCode(StrEnum):
-    """What a problem is, in one word that never changes."""
+    """The stable identifier of a problem."""
 
     # Verdicts
     DISOWNED = "disowned"
@@ -36,7 +35,7 @@ class ProblemCode(StrEnum):
     CHANGE_HASHES_ADDED = "change-hashes-added"
     CHANGE_HASHES_REMOVED = "change-hashes-removed"
     CHANGE_CONSTRAINTS_CHANGED = "change-constraints-changed"
-    # Entries and lock files that went
+    # Removed or moved entries and lock files
     PROVIDER_REMOVED = "provider-removed"
     ENTRY_REMOVED = "entry-removed"
     REQUIREMENT_OPEN = "requirement-open"
@@ -48,7 +47,7 @@ class ProblemCode(StrEnum):
     LOCK_FILE_NOT_LOOKED_AT = "lock-file-not-looked-at"
     BASE_UNREADABLE = "base-unreadable"
     HASHES_OF_ANOTHER_VERSION = "hashes-of-another-version"
-    # What is known across sources
+    # Comparisons across sources
     OTHER_BYTES = "other-bytes"
     REGISTRY_H1_DIFFERS = "registry-h1-differs"
     MIRROR_LISTS_OTHER = "mirror-lists-other"
@@ -71,7 +70,7 @@ class ProblemCode(StrEnum):
     PATTERN_MISSES_HOST = "pattern-misses-host"
     NOT_SIGNED = "not-signed"
     SIGNATURE_REQUIRED = "signature-required"
-    # Signatures beside GPG's
+    # Non-GPG signatures
     SIGNATURES_UNASKED = "signatures-unasked"
     OTHER_SIGNATURE_UNKNOWN = "other-signature-unknown"
     OTHER_SIGNATURE_BAD = "other-signature-bad"
@@ -97,12 +96,12 @@ class ProblemCode(StrEnum):
     REPOSITORY_WITHOUT_LOCK_FILE = "repository-without-lock-file"
     REVISION_UNKNOWN = "revision-unknown"
     SUBMODULE_NOT_LOOKED_AT = "submodule-not-looked-at"
-    # What a change proposes
+    # Proposed policy and approval changes
     POLICY_PROPOSED = "policy-proposed"
     APPROVALS_PROPOSED = "approvals-proposed"
     PROPOSED_STANDARDS = "proposed-standards"
     APPROVALS_CHANGED = "approvals-changed"
-    # Signatures over approvals
+    # Approval signatures
     APPROVALS_SIGNED = "approvals-signed"
     APPROVALS_SIGNATURE_BAD = "approvals-signature-bad"
     APPROVALS_SIGNATURE_UNUSABLE = "approvals-signature-unusable"
@@ -167,7 +166,7 @@ class ProblemCode(StrEnum):
     CANNOT_BE_CONFIRMED = "cannot-be-confirmed"
     BYTE_ORDER_MARK = "byte-order-mark"
     MIXED_LINE_ENDS = "mixed-line-ends"
-    # The registry's answers
+    # Registry responses
     ANSWER_FOR_OTHER_RELEASE = "answer-for-other-release"
     ANSWER_FOR_OTHER_PLATFORM = "answer-for-other-platform"
     ANSWER_WITHOUT_DIGEST = "answer-without-digest"
@@ -191,7 +190,7 @@ class ProblemCode(StrEnum):
     NO_PROVIDER_REGISTRY = "no-provider-registry"
     REGISTRY_PROTOCOL_UNKNOWN = "registry-protocol-unknown"
     HOST_BLOCK_UNUSABLE = "host-block-unusable"
-    # Lists of checksums
+    # SHA256SUMS files
     SUMS_CONFLICT = "sums-conflict"
     SUMS_OF_ANOTHER_RELEASE = "sums-of-another-release"
     SUMS_OF_NO_RELEASE = "sums-of-no-release"
@@ -234,7 +233,7 @@ class ProblemCode(StrEnum):
     MIRROR_CONTRADICTS_ITSELF = "mirror-contradicts-itself"
     REGISTRY_INSTEAD_OF_MIRROR = "registry-instead-of-mirror"
     HTML = "html"
-    # Folders
+    # Local directories
     TWIN_FOLDERS = "twin-folders"
     SEVERAL_COPIES = "several-copies"
     ENTRIES_PASSED_OVER = "entries-passed-over"
@@ -260,7 +259,7 @@ class ProblemCode(StrEnum):
     TOO_MANY_PAGES = "too-many-pages"
     TOO_MANY_TAGS = "too-many-tags"
     TOO_MANY_REPOSITORIES = "too-many-repositories"
-    # Packages that could not be had
+    # Unavailable or unusable packages
     NO_EXECUTABLE = "no-executable"
     TWO_H1 = "two-h1"
     PACKAGE_NOT_AN_ARCHIVE = "package-not-an-archive"
@@ -268,7 +267,7 @@ class ProblemCode(StrEnum):
     STORE_FAILED = "store-failed"
     LONG_BODY = "long-body"
     URL_MISSING = "url-missing"
-    # Packages in folders
+    # Local packages
     PACKAGE_BROKEN_LINK = "package-broken-link"
     PACKAGE_CHANGED = "package-changed"
     PACKAGE_LINE_FEED_IN_NAME = "package-line-feed-in-name"
@@ -352,7 +351,7 @@ class ProblemCode(StrEnum):
     TLS_FAILURE = "tls-failure"
     NOT_HTTP = "not-http"
     NOT_SENT = "not-sent"
-    # Answers
+    # HTTP responses
     HTTP_STATUS = "http-status"
     SHORT_BODY = "short-body"
     CONTENT_TYPE = "content-type"
@@ -366,7 +365,7 @@ class ProblemCode(StrEnum):
     URL_REFUSED = "url-refused"
     NO_ANSWER = "no-answer"
     SOURCE_FAILED = "source-failed"
-    # Limits of this program
+    # Resource limits
     TOO_LARGE = "too-large"
     DOCUMENTS_TOO_LARGE = "documents-too-large"
     TOO_MANY_HASHES = "too-many-hashes"
@@ -409,7 +408,7 @@ class ProblemCode(StrEnum):
     MODULE_OTHER_REVISION = "module-other-revision"
     MODULE_CONFIGURATION_UNREADABLE = "module-configuration-unreadable"
     MODULE_PACKAGE_REFUSED = "module-package-refused"
-    # Metadata files of registries
+    # Registry metadata files
     METADATA_UNREADABLE = "metadata-unreadable"
     METADATA_FORM = "metadata-form"
     METADATA_RULE = "metadata-rule"

@@ -1,4 +1,4 @@
-"""Patterns of provider addresses, as the CLI configuration's `include` and `exclude` have them."""
+"""Provider address patterns, as used by `include` and `exclude` in the CLI configuration."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ _FORM: Final = "a pattern looks like example.com/*/*, example.com/acme/* or acme
 
 
 class ProviderPattern(Struct, frozen=True, eq=False):
-    """Stands for one provider address or, with asterisks for whole parts from the right, for many."""
+    """A provider address whose trailing parts may be wildcards."""
 
     hostname: str
     """In comparison form, or an asterisk."""
     namespace: str
     type: str
     text: str
-    """As it was written."""
+    """The original text."""
 
     @classmethod
     def parse(cls, text: str, *, default_registry: str = OPENTOFU_REGISTRY) -> Self:
-        """Read `NAMESPACE/TYPE`, which is on `default_registry`, or `HOSTNAME/NAMESPACE/TYPE`.
+        """Parse `[HOSTNAME/]NAMESPACE/TYPE`. The hostname defaults to `default_registry`.
 
-        A part may be an asterisk when every part to the right of it is one. Raises InvalidAddressError.
+        A part may be `*` only if all later parts are too. Raises InvalidAddressError.
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
@@ -52,7 +52,7 @@ class ProviderPattern(Struct, frozen=True, eq=False):
 
     @classmethod
     def parse_for(cls, text: str, clients: Iterable[Client]) -> tuple[Self, ...]:
-        """What the text stands for to each of the clients; one pattern where it names a host. Raises as `parse`."""
+        """Parse with each client's default registry and return the distinct results. Raises InvalidAddressError."""
         return tuple(dict.fromkeys(cls.parse(text, default_registry=client.default_registry) for client in clients))
 
     def __eq__(self, other: object) -> bool:
@@ -66,36 +66,37 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         return self.hostname, self.namespace, self.type
 
     def matches(self, address: ProviderAddress) -> bool:
-        """Whether the pattern stands for this address, among others perhaps."""
         pairs = (
             (self.hostname, address.hostname.ascii),
             (self.namespace, address.namespace),
             (self.type, address.type),
         )
-        return all(mine in (WILDCARD, theirs) for mine, theirs in pairs)
+        return all(expected in (WILDCARD, actual) for expected, actual in pairs)
 
     def __str__(self) -> str:
         return self.text
 
 
 def as_read_by(patterns: Sequence[ProviderPattern], client: Client | None) -> tuple[ProviderPattern, ...]:
-    """Of patterns that stand for what either client reads, those that the client reads.
+    """Narrow patterns that were parsed for both clients to those that apply to `client`.
 
-    Where it is not known to read them, or nobody says which client it is, they stay as they are.
+    A pattern is kept if it has no counterpart for this client, or if `client` is None.
     """
     if client is None:
         return tuple(patterns)
-    meant = frozenset(patterns)
-    own = {
+    all_patterns = frozenset(patterns)
+    reparsed = {
         pattern: ProviderPattern.parse(pattern.text, default_registry=client.default_registry) for pattern in patterns
     }
-    return tuple(pattern for pattern in patterns if own[pattern] == pattern or own[pattern] not in meant)
+    return tuple(
+        pattern for pattern in patterns if reparsed[pattern] == pattern or reparsed[pattern] not in all_patterns
+    )
 
 
 def selects(
     address: ProviderAddress, *, include: Iterable[ProviderPattern], exclude: Iterable[ProviderPattern]
 ) -> bool:
-    """Whether an address is among the included ones (all, when no pattern says which) and not among the excluded."""
+    """Check that an address is included and not excluded. An empty `include` matches everything."""
     included = tuple(include)
     if any(pattern.matches(address) for pattern in exclude):
         return False
@@ -115,7 +116,7 @@ def _name(pattern: str, what: str, part: str, *, allow_underscores: bool = False
         raise InvalidAddressError(
             f"“{pattern}” is not a pattern: its {what} must be a name or *: {error}", hint=_FORM
         ) from error
-    if not name or any(wrong in name or wrong in part for wrong in (".", "--")):
+    if not name or any(forbidden in name or forbidden in part for forbidden in (".", "--")):
         raise InvalidAddressError(
             f"“{pattern}” is not a pattern: its {what} must be a name without dots and double dashes, or *", hint=_FORM
         )

@@ -1,4 +1,4 @@
-"""How a policy names keys and times of schemes other than GPG, and what a file with a public key holds."""
+"""Parses the fingerprints, PEM files and timestamps of non-GPG keys in a policy."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 MAX_KEY_FILE: Final = 64 * 1024
-"""Bytes. A public RSA key of 16384 bits has three thousand."""
+"""Maximum size in bytes. A 16384-bit RSA public key is about 3 kB."""
 _SHA256: Final = LatePattern(r"sha256:[0-9a-f]{64}")
 _SSH: Final = LatePattern(r"SHA256:[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]")
-"""The last character has no bits but those of the digest."""
+"""The last character is restricted so that its unused bits are zero."""
 _PEM: Final = LatePattern(
     rb"\A\s*-----BEGIN ([A-Z0-9 ]+)-----\r?\n([A-Za-z0-9+/=\s]*?)-----END \1-----\s*\Z"  # one block and nothing else
 )
@@ -30,19 +30,18 @@ _HOW: Final = {
 
 
 def read_key_name(text: str, scheme: SignatureScheme) -> str:
-    """The fingerprint by which a policy names a key of a scheme. Raises InvalidFingerprintError."""
+    """Validate a key fingerprint for the scheme. Raises InvalidFingerprintError."""
     pattern = _SSH if scheme is SignatureScheme.SSHSIG else _SHA256
     if pattern.fullmatch(text):
         return text
-    shown = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
-    raise InvalidFingerprintError(f"“{shown}” is not the fingerprint of a {scheme} key", hint=f"write {_HOW[scheme]}")
+    excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+    raise InvalidFingerprintError(f"“{excerpt}” is not the fingerprint of a {scheme} key", hint=f"write {_HOW[scheme]}")
 
 
 def spki_of(data: bytes) -> bytes:
-    """The DER form of the one public key in a PEM file.
+    """Return the DER bytes of the only public key in a PEM file. The key type is not validated.
 
-    Raises InputError for anything else, a private key and a certificate above all. That it can be read says nothing of
-    what kind of key it is.
+    Raises InputError for anything else, including private keys and certificates.
     """
     match = _PEM.match(data) if len(data) <= MAX_KEY_FILE else None
     if match is None:
@@ -62,16 +61,16 @@ _EXPORT: Final = "export it again: it begins with -----BEGIN PUBLIC KEY-----"
 
 
 def fingerprint_of(spki: bytes) -> str:
-    """The fingerprint of a public key in DER form."""
+    """Return the SHA-256 fingerprint of a DER-encoded public key."""
     return f"sha256:{hashlib.sha256(spki).hexdigest()}"
 
 
 def read_time(text: str) -> datetime:
-    """A time in UTC, to the second. Raises InputError."""
+    """Parse a `YYYY-MM-DDTHH:MM:SSZ` timestamp. Raises InputError."""
     try:
         if _TIME.fullmatch(text):
             return datetime.fromisoformat(text).astimezone(UTC)
     except (ValueError, OverflowError):
         pass
-    shown = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
-    raise InputError(f"“{shown}” is not a time", hint="write it in UTC, such as 2027-12-31T00:00:00Z")
+    excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
+    raise InputError(f"“{excerpt}” is not a time", hint="write it in UTC, such as 2027-12-31T00:00:00Z")

@@ -1,4 +1,4 @@
-"""A value that must never be shown: a token or a password."""
+"""A wrapper that keeps tokens and passwords out of output."""
 
 from __future__ import annotations
 
@@ -6,15 +6,14 @@ import hmac
 from typing import Any, Final, NoReturn, Self, final
 
 SHOWN: Final = "(secret)"
-"""What stands for every secret, however long it is."""
 
 
 @final
 class Secret:
-    """Holds a secret and hands it out only through `expose`, which is easy to search for.
+    """A secret that is available only through `expose`, which is easy to search for.
 
-    Neither `str`, `repr`, a format string, a traceback with local values nor pickle shows the value. It is no defence
-    against code that wants to know it.
+    This prevents accidental leaks through `str`, `repr`, formatting, tracebacks and pickle. It does not stop code that
+    deliberately reads the value.
     """
 
     __slots__ = ("_value",)
@@ -23,12 +22,11 @@ class Secret:
         self._value = value
 
     def expose(self) -> str:
-        """The value itself, for the request that needs it and for nothing else."""
+        """Return the value. Use this only to build the request that needs it."""
         return self._value
 
     @property
     def empty(self) -> bool:
-        """Whether there is nothing in it: an empty token is set, and useless."""
         return not self._value
 
     def __str__(self) -> str:
@@ -43,8 +41,8 @@ class Secret:
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Secret):
             return NotImplemented
-        mine, theirs = (secret._value.encode("utf-8", "surrogatepass") for secret in (self, other))
-        return hmac.compare_digest(mine, theirs)
+        left, right = (secret._value.encode("utf-8", "surrogatepass") for secret in (self, other))
+        return hmac.compare_digest(left, right)
 
     def __hash__(self) -> int:
         return hash((Secret, self._value))

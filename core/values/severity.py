@@ -1,4 +1,4 @@
-"""How much a problem weighs, whether of a lock file or of what a source said."""
+"""Severity levels for diagnostics and findings."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from enum import StrEnum
 
 
 class Severity(StrEnum):
-    """An error objects; a warning and a note do not."""
+    """Errors fail a check. Warnings and notes do not."""
 
     ERROR = "error"
     WARNING = "warning"
     NOTE = "note"
-    """Nothing is wrong, but people may want to know."""
+    """Informational only."""

@@ -1,7 +1,4 @@
-"""The ways to sign, and what is known of one signature beside GPG's: values only, nothing is verified here.
-
-What GPG says of a signature is in `lockwarden.core.values.signing_keys`. Here stands what the other schemes share.
-"""
+"""Value types for signature schemes. See `lockwarden.core.values.signing_keys` for GPG results."""
 
 from __future__ import annotations
 
@@ -14,7 +11,7 @@ from lockwarden.core.values.labels import LabelledEnum
 
 
 class SignatureScheme(StrEnum):
-    """How a signature was made, which says what can be known of its maker."""
+    """A signature format, which determines how the signer is identified."""
 
     GPG = "gpg"
     COSIGN_KEY = "cosign-key"
@@ -26,18 +23,16 @@ class SignatureScheme(StrEnum):
 
 
 MINISIGN_SCHEMES: Final = frozenset({SignatureScheme.MINISIGN, SignatureScheme.SIGNIFY})
-"""Schemes whose keys have no fingerprint, so that a policy names them whole."""
+"""Schemes without key fingerprints, for which a policy lists the full public key."""
 DOCUMENT_SCHEMES: Final = MINISIGN_SCHEMES | {SignatureScheme.SSHSIG}
-"""Schemes by which approvals are signed; their signatures name or need no file with a key."""
+"""Schemes that can sign approvals. They do not need a separate key file."""
 KEY_SCHEMES: Final = DOCUMENT_SCHEMES | {SignatureScheme.COSIGN_KEY}
-"""Schemes beside GPG whose keys a policy can name."""
+"""Non-GPG schemes whose keys can be pinned in a policy."""
 SUPPORTED_SCHEMES: Final = KEY_SCHEMES | {SignatureScheme.GPG, SignatureScheme.SIGSTORE}
 """Schemes whose signatures a policy can require."""
 
 
 class SignedKind(StrEnum):
-    """What sort of document a signature covers."""
-
     SHA256SUMS = "sha256sums"
     OCI_INDEX = "oci-index"
     OCI_MANIFEST = "oci-manifest"
@@ -47,17 +42,17 @@ class SignedKind(StrEnum):
 
 
 class EvidenceState(LabelledEnum):
-    """What came of checking one signature that is not GPG's."""
+    """The result of verifying a non-GPG signature."""
 
     GOOD = "good", "good"
     NO_KNOWN_KEY = "no known key", "no known key"
-    """No key that the policy names made it, as far as can be told."""
+    """The signature does not verify with any key in the policy."""
     BAD = "bad signature", "bad signature"
-    """It fails under the very key that it names."""
+    """The signature does not verify with the key it claims to be from."""
     MALFORMED = "malformed", "malformed"
     UNSUPPORTED = "unsupported", "unsupported"
     SOMETHING_ELSE = "of something else", "of something else"
-    """The signature is right, and what it signs is not what it lies beside."""
+    """The signature is valid, but does not cover the document it is attached to."""
     KEY_EXPIRED = "key expired", "key expired"
     KEY_NOT_YET_VALID = "key not yet valid", "key not yet valid"
     KEY_REVOKED = "key revoked", "key revoked"
@@ -68,33 +63,30 @@ class EvidenceState(LabelledEnum):
 
 
 class LogState(LabelledEnum):
-    """Whether a public log was shown to hold the signature."""
+    """Whether a signature's inclusion in a transparency log was verified."""
 
     VERIFIED = "verified", "verified"
     NONE = "none", "none"
-    """The signature came with no entry of a log."""
+    """The signature has no log entry."""
     NOT_CHECKED = "not checked", "not checked"
-    """It came with one, which nobody looked at."""
+    """The signature has a log entry that was not verified."""
 
 
 class Signer(Struct, frozen=True, kw_only=True, order=True):
-    """Who made a signature, as its scheme can tell: a key, or an identity that an issuer vouched for.
-
-    Whether that is the right one is for the policy to say.
-    """
+    """A signing key or a certified identity. The policy decides whether it is trusted."""
 
     scheme: SignatureScheme
     fingerprint: str = ""
-    """The key's, as the scheme's own tools write it: `sha256:` and 64 digits, or `SHA256:` and base64."""
+    """The key fingerprint in the scheme's native format: `sha256:HEX` or `SHA256:BASE64`."""
     issuer: str = ""
     subject: str = ""
-    """What the issuer vouched for: an address of mail, or of a workflow."""
+    """The certified email address or workflow URL."""
     source_repository: str = ""
     source_ref: str = ""
 
     @property
     def name(self) -> str:
-        """The whole name: what tells this signer from every other."""
+        """The full name, which uniquely identifies the signer."""
         if self.fingerprint:
             return self.fingerprint
         if not self.subject:
@@ -105,17 +97,15 @@ class Signer(Struct, frozen=True, kw_only=True, order=True):
 
     @property
     def short(self) -> str:
-        """Sixteen characters for a narrow column; others can have the same ones."""
+        """An abbreviation of up to 16 characters, which is not unique."""
         prefix = self.scheme.partition("-")[0]
         value = self.fingerprint.rpartition(":")[2] or self.subject.rpartition("/")[2]
         return f"{prefix} {value}"[:16]
 
 
 class SignedDocument(Struct, frozen=True, kw_only=True):
-    """What a signature covers."""
-
     kind: SignedKind
     digest: str
-    """`sha256:` and 64 digits of the bytes."""
+    """In the format `sha256:HEX`."""
     name: str = ""
-    """How people know it."""
+    """The display name."""

@@ -1,6 +1,6 @@
-"""What is known about signing keys and about one detached signature: values only, no gpg.
+"""Value types for GPG keys and verification results.
 
-The adapter in `lockwarden.core.signatures` fills these in; `conclude` answers what a client would make of them.
+`lockwarden.core.signatures` produces them, and `predict_client_result` determines what `init` would do.
 """
 
 from __future__ import annotations
@@ -15,33 +15,31 @@ from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.labels import LabelledEnum
 
 DOES_NOT_FIT: Final = "it does not fit this document"
-"""The detail of a signature that is bad because it is over something else."""
 
 
 class SignatureState(LabelledEnum):
-    """What one offered key block says about the signature.
+    """The result of verifying a signature against one key block.
 
-    Several things may be wrong at once; the state names the first in the clients' order: wrong, revoked, key expired,
-    signature expired.
+    If several states apply, the first in the order used by `init` wins: bad, revoked, expired key, expired signature.
     """
 
     GOOD = "good", "good"
     EXPIRED_KEY = "expired key", "expired key"
-    """The signature is right; the key or subkey that made it has expired since, or was made in the future."""
+    """The signature verifies, but its key or subkey has expired or is dated in the future."""
     EXPIRED_SIGNATURE = "expired signature", "expired signature"
-    """The signature is right and limited in time, and its time is over or has not come."""
+    """The signature verifies, but has expired or is dated in the future."""
     REVOKED = "revoked key", "revoked key"
-    """The signature is right; the key, the subkey that made it, or every user ID of the key was revoked."""
+    """The signature verifies, but the key, the signing subkey or all user IDs are revoked."""
     BAD = "bad signature", "bad signature"
-    """The key is there, and did not sign this document, or not so that anybody may rely on it."""
+    """The issuer key is present, but the signature is not valid for this document."""
     UNKNOWN_ISSUER = "unknown issuer", "unknown issuer"
-    """No key in the block made the signature, or the one that did may not sign. The clients go on to the next block."""
+    """The issuer is not a signing key in this block. `init` tries the next block."""
     UNDECODABLE_KEY = "undecodable key", "undecodable key"
     UNDECODABLE_SIGNATURE = "undecodable signature", "undecodable signature"
 
 
 class KeyState(LabelledEnum):
-    """Whether a primary key is in force today; one that was made in the future counts as expired, as in the clients."""
+    """The current validity of a primary key. As in `init`, a future-dated key is treated as expired."""
 
     VALID = "valid", "valid"
     EXPIRED = "expired", "expired"
@@ -59,12 +57,12 @@ class KeyValidity(Struct, frozen=True, kw_only=True):
 
 
 class KeySeen(Struct, frozen=True, kw_only=True):
-    """One primary key that a source offered. User IDs are claims: nothing here proves who holds the key."""
+    """A primary key served by a source. Its user IDs do not prove who owns it."""
 
     fingerprint: str
-    """All hexadecimal digits of the primary key's fingerprint, upper case."""
+    """The full fingerprint in upper-case hex."""
     key_id: str
-    """The last 16 digits of the fingerprint, which is what the clients print."""
+    """The last 16 digits of the fingerprint, as printed by `init`."""
     user_ids: tuple[str, ...]
     algorithm: str
     """Algorithm and size in the usual short form: `rsa4096`, `ed25519`, `nistp256`."""
@@ -72,23 +70,23 @@ class KeySeen(Struct, frozen=True, kw_only=True):
     expires: datetime | None
     state: KeyState
     signing_subkeys: tuple[str, ...] = ()
-    """Fingerprints of the subkeys that may sign documents, expired and revoked ones included."""
+    """Fingerprints of the signing subkeys, including expired and revoked ones."""
     armor: str = ""
-    """The block that the source offered, exactly."""
+    """The key block exactly as served."""
     notes: tuple[str, ...] = ()
-    """What of the key is not shown here, and why: sentence parts for people."""
+    """Messages about parts of the key that were omitted."""
     validity: tuple[KeyValidity, ...] = ()
     """The primary key first, then its subkeys."""
 
 
 class KeyJudgement(Struct, frozen=True, kw_only=True):
-    """What one offered block says about the signature, judged on its own."""
+    """The result of verifying a signature against one key block."""
 
     position: int
-    """Place of the block in the source's answer, from 0; the clients stop at the first that decides."""
+    """The block's index in the response. `init` stops at the first conclusive block."""
     state: SignatureState
     keys: tuple[KeySeen, ...] = ()
-    """The primary keys in the block; the first is the one that `state` speaks of when it found the issuer."""
+    """The primary keys in the block, with the issuer first if it was found."""
     fingerprint: str = ""
     """The primary key's fingerprint, when the issuer was found in this block."""
     signing_fingerprint: str = ""
@@ -96,10 +94,12 @@ class KeyJudgement(Struct, frozen=True, kw_only=True):
     signed_at: datetime | None = None
     """The time that the signature claims."""
     valid_when_signed: bool = False
-    """Whether the signature is right, and the signing key and its primary key existed and had not expired at the time
-    that the signature claims. Its maker can claim any time."""
+    """Whether the signature verifies and both the signing and primary key were valid at `signed_at`.
+
+    The signer can claim any time.
+    """
     detail: str = ""
-    """The reason in a few words where there is one: a revocation's cause, what expired, why a block is undecodable."""
+    """An optional explanation, such as the revocation reason, expiry date or decoding error."""
     signed_after_expiry: bool = False
     """The signature is valid and not future-dated, but newer than the key's expiry. Typical of an outdated key copy."""
     signature_expiry: str = ""
@@ -138,23 +138,23 @@ class KeyJudgement(Struct, frozen=True, kw_only=True):
 
 
 class SignatureReport(Struct, frozen=True, kw_only=True):
-    """All that the offered keys say about one detached signature over one document."""
+    """The results of verifying one detached signature against all of a source's keys."""
 
     judgements: tuple[KeyJudgement, ...]
-    """One for each offered block, in the source's order. Empty when no key was offered."""
+    """One result per key block, in response order. Empty if the source has no keys."""
     issuers: tuple[str, ...] = ()
-    """Fingerprints (or 16-digit IDs, where the packet has no more) that the signature names as its makers."""
+    """The claimed issuers, as fingerprints or, failing that, 16-digit key IDs."""
     digest_algorithms: tuple[str, ...] = ()
     """The digest of each signature in the file, such as `sha512`; `sha1` and `md5` are weak."""
 
     @property
     def vouching(self) -> tuple[KeyJudgement, ...]:
-        """The judgements that stand behind the document, beyond what a client would look at."""
-        return tuple(judgement for judgement in self.judgements if judgement.vouches)
+        """Every result that authenticates the document, including those that `init` would never reach."""
+        return tuple(evaluation for evaluation in self.judgements if evaluation.vouches)
 
 
 class ConclusionKind(StrEnum):
-    """How a client ends its look at a signature."""
+    """The outcome of signature verification in `init`."""
 
     ACCEPTED = "accepted"
     SKIPPED = "skipped"
@@ -162,39 +162,39 @@ class ConclusionKind(StrEnum):
 
 
 class Conclusion(Struct, frozen=True, kw_only=True):
-    """What a client would conclude from the same signature and keys."""
+    """How `init` would handle the same signature and keys."""
 
     kind: ConclusionKind
     key_id: str = ""
-    """The primary key ID that the client would print, when it accepted."""
+    """The primary key ID that `init` prints on success."""
     expired: bool = False
-    """It accepted a key or signature that has expired."""
+    """Whether an expired key or signature was accepted."""
     reason: str = ""
-    """Why it refused or skipped."""
+    """Why the signature was rejected or verification was skipped."""
 
 
 def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) -> Conclusion:
-    """What the client of `settings` would conclude for a provider on `host`: the first key that decides ends it.
+    """Determine how `init` would handle a signature for a provider on `host`, trying each key in order.
 
-    OpenTofu skips verification when its own registry offers no key and nothing enforces it; Terraform never skips.
-    OpenTofu remembers an expired key or signature and accepts it when no later key is good; Terraform accepts an
-    expired key at once and refuses an expired signature. All else but an unknown issuer ends the search with a refusal.
+    OpenTofu skips verification if its own registry has no key, unless validation is enforced. Terraform never skips it.
+    OpenTofu falls back to an expired key or signature if no later key is good. Terraform accepts an expired key
+    immediately and rejects an expired signature. Any other failure except an unknown issuer is final.
     """
     if not report.judgements:
         kind = ConclusionKind.SKIPPED if settings.takes_unsigned(host) else ConclusionKind.REFUSED
         return Conclusion(kind=kind, reason="the registry offers no signing key")
     expired: KeyJudgement | None = None
-    for judgement in report.judgements:
-        match _step(judgement.client_state, settings.client):
+    for evaluation in report.judgements:
+        match _step(evaluation.client_state, settings.client):
             case _Step.ACCEPT:
-                is_expired = judgement.client_state is not SignatureState.GOOD
-                return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=judgement.key_id, expired=is_expired)
+                is_expired = evaluation.client_state is not SignatureState.GOOD
+                return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=evaluation.key_id, expired=is_expired)
             case _Step.REMEMBER:
-                expired = expired or judgement
+                expired = expired or evaluation
             case _Step.NEXT:
                 pass
             case _Step.REFUSE:
-                return Conclusion(kind=ConclusionKind.REFUSED, reason=_refusal(judgement))
+                return Conclusion(kind=ConclusionKind.REFUSED, reason=_refusal(evaluation))
             case never:
                 assert_never(never)
     if expired is None:
@@ -205,7 +205,7 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
 
 
 class _Step(Enum):
-    """What a client does after it has looked at one block."""
+    """What `init` does after trying a key block."""
 
     ACCEPT = auto()
     REMEMBER = auto()

@@ -1,6 +1,6 @@
-"""Source addresses for people and reports, without what may be a secret.
+"""Redacts possible secrets from source addresses.
 
-It works on any text, also on one that is no address: the most is hidden where the least is understood.
+Any text is accepted. Ambiguous input is redacted more aggressively.
 """
 
 from __future__ import annotations
@@ -12,10 +12,10 @@ from lockwarden.core.values.go_addresses import forced_getter, percent_decoded
 from lockwarden.core.values.secret import SHOWN
 
 LONGEST_SHOWN: Final = 500
-"""Characters of a source."""
+"""Longer addresses are truncated."""
 _LEFT_OUT: Final = "…"
 _HARMLESS: Final = frozenset({"ref", "rev", "tag", "digest", "depth", "archive", "checksum", "filename"})
-"""Names in a query whose values say what is wanted; any other value may be a secret."""
+"""Query parameters whose values can be displayed. Any other value may be a secret."""
 _SECRET_NAME: Final = re.compile(
     r"secret|passw|token|credential|signature|\bsig\b|\bkey\b|api_?key|access_?key|sshkey|auth(?!or)", re.IGNORECASE
 )
@@ -23,23 +23,22 @@ _PLAIN_HOST: Final = re.compile(r"(?:[\w-]+(?:\.[\w-]+)+|localhost|\[[0-9A-Fa-f:
 
 
 def redacted_source(text: str) -> str:
-    """The address without user information, without the values of arguments that may be secrets, and not too long."""
+    """Remove credentials and potentially secret query values from an address, and truncate it."""
     rest, hash_, _ = text.partition("#")
     address, mark, query = rest.partition("?")
     if "@" in query and not _plain_authority(address):
-        address, mark, query = rest, "", ""  # a password may hold the question mark
+        address, mark, query = rest, "", ""  # the "?" may be part of a password
     if hash_ and "@" in text[len(rest) :] and not _plain_authority(address):
         address, hash_ = text, ""
-    shown = _without_user(address)
+    redacted = _without_user(address)
     if mark:
-        shown += f"?{'&'.join(map(_argument, query.split('&')))}"
+        redacted += f"?{'&'.join(map(_argument, query.split('&')))}"
     if hash_:
-        shown += f"#{_LEFT_OUT}"
-    return shown if len(shown) <= LONGEST_SHOWN else f"{shown[:LONGEST_SHOWN]}… ({len(text)} characters)"
+        redacted += f"#{_LEFT_OUT}"
+    return redacted if len(redacted) <= LONGEST_SHOWN else f"{redacted[:LONGEST_SHOWN]}… ({len(text)} characters)"
 
 
 def has_secret_name(name: str) -> bool:
-    """Whether an argument of this name holds a secret."""
     return _SECRET_NAME.search(name) is not None
 
 
@@ -51,12 +50,12 @@ def _argument(pair: str) -> str:
         return f"{name}={SHOWN if has_secret_name(percent_decoded(name)) else _LEFT_OUT}"
     if value.startswith("file:"):
         return f"{name}=file:{redacted_source(percent_decoded(value[5:]))}"
-    plain = "://" not in percent_decoded(value) and "@" not in percent_decoded(value)
-    return f"{name}={value if plain else _LEFT_OUT}"
+    is_safe = "://" not in percent_decoded(value) and "@" not in percent_decoded(value)
+    return f"{name}={value if is_safe else _LEFT_OUT}"
 
 
 def _plain_authority(address: str) -> bool:
-    """Whether what stands between `://` and the next slash is a host, maybe behind a user, so that it surely ends."""
+    """Check that the authority unambiguously ends with a valid host and a slash."""
     _, separator, rest = address.partition("://")
     return (
         bool(separator) and "/" in rest and _PLAIN_HOST.fullmatch(rest.partition("/")[0].rpartition("@")[2]) is not None
@@ -64,7 +63,7 @@ def _plain_authority(address: str) -> bool:
 
 
 def _without_user(address: str) -> str:
-    begin, separator, rest = address.partition("://")
+    scheme, separator, rest = address.partition("://")
     if not separator:
         return _without_user_of_path(address)
     if "@" not in rest:
@@ -72,17 +71,17 @@ def _without_user(address: str) -> str:
     authority, slash, path = rest.partition("/")
     user, at, host = authority.rpartition("@")
     if not _PLAIN_HOST.fullmatch(host):
-        return f"{begin}://{SHOWN}@{rest.rpartition('@')[2]}"  # a password may hold the slash
+        return f"{scheme}://{SHOWN}@{rest.rpartition('@')[2]}"  # the "/" may be part of a password
     if not at:
         return address
-    named = begin.rpartition("::")[2].lower().endswith("ssh") and ":" not in user
-    return f"{begin}://{user if named else SHOWN}@{host}{slash}{path}"
+    is_ssh_user = scheme.rpartition("::")[2].lower().endswith("ssh") and ":" not in user
+    return f"{scheme}://{user if is_ssh_user else SHOWN}@{host}{slash}{path}"
 
 
 def _without_user_of_path(address: str) -> str:
-    """The same for what has no scheme: `git@host:path`, a path, or no address at all."""
-    getter, bare = forced_getter(address)
-    before, at, after = bare.rpartition("@")
-    if not at or before == "git" or bare.startswith((".", "/")) or ("/" in before and ":" not in before):
+    """Redact text without a scheme, such as `user@host:path` or a file path."""
+    getter, rest = forced_getter(address)
+    userinfo, at, location = rest.rpartition("@")
+    if not at or userinfo == "git" or rest.startswith((".", "/")) or ("/" in userinfo and ":" not in userinfo):
         return address
-    return f"{getter}::{SHOWN}@{after}" if getter else f"{SHOWN}@{after}"
+    return f"{getter}::{SHOWN}@{location}" if getter else f"{SHOWN}@{location}"

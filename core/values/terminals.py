@@ -1,4 +1,4 @@
-"""What can be shown where text goes: colours, signs beyond ASCII, width. The environment is an argument."""
+"""Detects colour, Unicode and background support from a supplied environment."""
 
 from __future__ import annotations
 
@@ -21,18 +21,17 @@ TAKE_COLOURS: Final = MappingProxyType(
         "TF_BUILD": "True",
     }
 )
-"""Variables of programs that run jobs, and their values there: each shows colours in a job's log."""
+"""Environment variables that identify CI systems whose logs support colour."""
 _OFF: Final = frozenset({"0", "false", "no"})
 _WITHOUT: Final = frozenset({"dumb", "unknown"})
-"""Terminals without colours."""
 _CONSOLE: Final = frozenset({"linux"})
-"""Terminals whose fonts have a few hundred characters: frames, letters, and hardly any sign."""
+"""These have box-drawing characters but few other symbols."""
 _LOCALE: Final = ("LC_ALL", "LC_CTYPE", "LANG")
-"""The first one that is set names the encoding."""
+"""The first one that is set determines the encoding."""
 
 
 class When(StrEnum):
-    """What a person says of colours."""
+    """The user's colour preference."""
 
     AUTO = "auto"
     ALWAYS = "always"
@@ -40,47 +39,45 @@ class When(StrEnum):
 
 
 class Signs(StrEnum):
-    """Which characters frames and signs are made of."""
+    """The character set for borders and symbols."""
 
     UNICODE = "unicode"
     ASCII = "ascii"
 
 
 class Outlet(Struct, frozen=True, kw_only=True):
-    """Where text goes to."""
-
     terminal: bool = False
     file: bool = False
-    """A file on disk, which is never the log of a job."""
+    """Whether output goes to a regular file, which is never a CI log."""
     encoding: str = "utf-8"
     columns: int | None = None
-    """Cells of a line; None where nobody cuts lines."""
+    """The width in cells, or None if it is unlimited."""
 
 
 def wants_colours(when: When | None, environ: Mapping[str, str], outlet: Outlet) -> bool:
-    """Whether text is coloured; `when` is what the command line or else the settings say, None for nothing.
+    """Decide whether to use colour. `when` is the preference from the command line or settings, if any.
 
-    `NO_COLOR` (no-color.org) comes before `FORCE_COLOR` and `CLICOLOR_FORCE` (bixense.com/clicolors), as with Python's
-    own programs; each of them counts when it is not empty. Then it is up to the terminal. Where there is none,
-    the log of a job gets colours if its program is known to show them.
+    As in Python's own tools, `NO_COLOR` (no-color.org) takes precedence over `FORCE_COLOR` and `CLICOLOR_FORCE`
+    (bixense.com/clicolors), and empty values are ignored. Otherwise colour is used on terminals and CI systems that
+    support it.
     """
     if when is When.ALWAYS or when is When.NEVER:
         return when is When.ALWAYS
     if environ.get("NO_COLOR"):
         return False
     for name in ("FORCE_COLOR", "CLICOLOR_FORCE"):
-        if said := environ.get(name):
-            return said.lower() not in _OFF
+        if forced := environ.get(name):
+            return forced.lower() not in _OFF
     if outlet.terminal:
         return environ.get("CLICOLOR") != "0" and environ.get("TERM", "") not in _WITHOUT
     return not outlet.file and any(environ.get(name) == value for name, value in TAKE_COLOURS.items())
 
 
 def signs_for(said: Signs | None, environ: Mapping[str, str], outlet: Outlet) -> Signs:
-    """Which signs can be shown: those that were asked for, or else those that encoding and font have.
+    """Return the requested glyph set, or detect one from the encoding and terminal.
 
-    `PYTHONIOENCODING`, which Python has followed in the encoding already, comes before the locale. Where no locale is
-    set, as in many a container, the encoding alone decides: Python then takes UTF-8.
+    `PYTHONIOENCODING` takes precedence over the locale. Without a locale, as in many containers, only the stream's
+    encoding is used, which Python defaults to UTF-8.
     """
     if said is not None:
         return said
@@ -88,8 +85,8 @@ def signs_for(said: Signs | None, environ: Mapping[str, str], outlet: Outlet) ->
         return Signs.ASCII
     if outlet.terminal and environ.get("TERM", "") in _CONSOLE:
         return Signs.ASCII
-    named = "" if environ.get("PYTHONIOENCODING") else next(filter(None, map(environ.get, _LOCALE)), "")
-    return Signs.UNICODE if not named or _is_unicode(named.partition(".")[2].partition("@")[0]) else Signs.ASCII
+    locale = "" if environ.get("PYTHONIOENCODING") else next(filter(None, map(environ.get, _LOCALE)), "")
+    return Signs.UNICODE if not locale or _is_unicode(locale.partition(".")[2].partition("@")[0]) else Signs.ASCII
 
 
 def _is_unicode(encoding: str) -> bool:
@@ -116,7 +113,7 @@ _WORDS: Final = str.maketrans(
 
 
 def in_ascii(text: str) -> str:
-    """Text in ASCII alone: a word or a sign of ours for each of our signs, anything else by its number."""
+    """Replace Lockwarden's symbols with ASCII equivalents, and escape other non-ASCII characters."""
     if text.isascii():
         return text
     return text.translate(_WORDS).encode("ascii", "backslashreplace").decode("ascii")
@@ -124,15 +121,15 @@ def in_ascii(text: str) -> str:
 
 _CHANNELS: Final = LatePattern(r"rgba?:([0-9A-Fa-f]{1,4})/([0-9A-Fa-f]{1,4})/([0-9A-Fa-f]{1,4})")
 _WEIGHTS: Final = (0.2126, 0.7152, 0.0722)
-"""Of red, green and blue in how bright a colour looks (ITU-R BT.709)."""
+"""Luminance weights for red, green and blue (ITU-R BT.709)."""
 _DARK_COLOURS: Final = frozenset({*map(str, range(7)), "8"})
-"""Of the sixteen, as Vim and rxvt have it."""
+"""The ANSI colours that Vim and rxvt consider dark."""
 
 
 def light_background(answer: str, environ: Mapping[str, str]) -> bool | None:
-    """Whether a terminal's background is light, by its answer to OSC 11 or `COLORFGBG`; None for unknown."""
-    if found := _CHANNELS.search(answer):
-        parts = [int(each, 16) / int("f" * len(each), 16) for each in found.groups()]
+    """Detect a light background from an OSC 11 response or `COLORFGBG`. Returns None if it is unknown."""
+    if match := _CHANNELS.search(answer):
+        parts = [int(channel, 16) / int("f" * len(channel), 16) for channel in match.groups()]
         return sum(weight * part for weight, part in zip(_WEIGHTS, parts, strict=True)) > 0.5
     last = environ.get("COLORFGBG", "").rpartition(";")[2]
     return last not in _DARK_COLOURS if last.isascii() and last.isdigit() and int(last) < 16 else None

@@ -1,4 +1,4 @@
-"""URLs from outside: read, judged before they are asked, resolved against one another, and shown without secrets."""
+"""Parsing, validation, resolution and redaction of untrusted URLs."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.problem_codes import ProblemCode
 
 if TYPE_CHECKING:
-    import httpx  # imported where a URL is read, since those who ask no server need none
+    import httpx  # imported lazily, since offline commands do not need it
 
 LONGEST_URL: Final = 16 * 1024
-"""Characters; signed download URLs reach four thousand."""
+"""Maximum URL length. Signed download URLs reach about 4,000 characters."""
 _HOST: Final = re.compile(rb"[A-Za-z0-9._-]+\Z")
 _LITERAL: Final = LatePattern(r"\[(?P<host>[0-9A-Fa-f:.]+)\](?::(?P<port>[0-9]{1,5}))?")
 _PUNYCODE: Final = LatePattern(r"(?P<host>(?=.*\bxn--)[a-z0-9.-]+)(?::(?P<port>[0-9]{1,5}))?")
-"""Provider addresses have to be written with the letters that they mean; a place to ask may be in punycode already."""
+"""Punycode is allowed in a URL's host, unlike in a provider address."""
 _PATH: Final = LatePattern(r"/(?!/)(?!.*/\.)[A-Za-z0-9._~!$&'()*+,=:@%/-]*")
 _PLACE: Final = LatePattern(r"https?://[^/?#]+(?=/)")
 _WHOLE: Final = LatePattern(r"https?://[^?#;\[]+(?:\?[^?#;]+)?")
-"""What means the same wherever it is written: a path from the root without detours, its place, a whole URL."""
+"""With the two patterns above, identifies references that need no full resolution."""
 _NOT_YET_SHOWN: Final = ("@", "?", "#", ":443", ":80")
-"""Marks of what is left out of a URL for people; httpx leaves usual ports out when it reads one again."""
+"""A URL without these needs no redaction. Default ports are included because httpx drops them when copying."""
 _REMEMBERED: Final = 128
-"""URLs that are read once however often they are met: reading one takes as long as asking for it."""
+"""Parsed URLs are cached, because parsing one can take as long as the request."""
 _HTTPS_PORT: Final = 443
 _LAST_PORT: Final = 65_535
 _SHOWN: Final = 300
@@ -48,7 +48,7 @@ _IPAddress = ipaddress.IPv4Address | ipaddress.IPv6Address
 
 @lru_cache(_REMEMBERED)
 def _read(text: str) -> httpx.URL:
-    """The URL as httpx reads it. Raises httpx.InvalidURL."""
+    """Parse a URL. Raises httpx.InvalidURL."""
     import httpx
 
     return httpx.URL(text)
@@ -56,7 +56,7 @@ def _read(text: str) -> httpx.URL:
 
 @lru_cache(_REMEMBERED)
 def redacted(url: str | httpx.URL) -> str:
-    """A URL for people: no user information, no query, no fragment, cut where it is very long."""
+    """Format a URL for display without credentials, query or fragment, truncating it if necessary."""
     import httpx
 
     try:
@@ -71,7 +71,7 @@ def redacted(url: str | httpx.URL) -> str:
 
 @lru_cache(_REMEMBERED)
 def readable(url: str | httpx.URL) -> httpx.URL:
-    """The URL. Raises httpx.InvalidURL, also for a host that httpx stumbles over only when it is asked for it."""
+    """Parse a URL. Raises httpx.InvalidURL, including for hosts that httpx would reject only on first access."""
     import httpx
 
     try:
@@ -83,7 +83,7 @@ def readable(url: str | httpx.URL) -> httpx.URL:
 
 
 def _as_go_sends(url: httpx.URL) -> httpx.URL:
-    """The URL with those characters of its path escaped that httpx sends as they are, and Go does not."""
+    """Escape the path characters that Go escapes and httpx does not."""
     path, mark, query = url.raw_path.partition(b"?")
     if not any(char in path for char in _ESCAPED_BY_GO):
         return url
@@ -93,16 +93,16 @@ def _as_go_sends(url: httpx.URL) -> httpx.URL:
 
 
 def host_of(url: httpx.URL) -> str:
-    """Host and port in comparison form: lower-case punycode, with `:port` unless that is 443."""
+    """Return the host in comparison form: lower-case punycode, with `:port` unless the port is 443."""
     port = url.port or (_HTTPS_PORT if url.scheme == "https" else 80)
     host = url.raw_host.decode("ascii").lower()
     return _with_port(f"[{ipaddress.ip_address(host)}]" if ":" in host else host, port)
 
 
 def host_from(text: str) -> str:
-    """Host and port that a person wrote, in the same form; an IPv6 address stands in square brackets.
+    """Convert a user-supplied host and port to comparison form.
 
-    Raises InvalidAddressError.
+    IPv6 addresses must be in square brackets. Raises InvalidAddressError.
     """
     literal = _LITERAL.fullmatch(text)
     match = literal or _PUNYCODE.fullmatch(text.lower())
@@ -123,31 +123,32 @@ def _with_port(host: str, port: int) -> str:
 
 
 def is_named(host: str, named: frozenset[str]) -> bool:
-    """Whether a host in comparison form is among those that were named; one named without a port is so at any port."""
+    """Check whether a normalised host is in the set. An entry without a port matches any port."""
     return not named.isdisjoint({host, host.rpartition(":")[0]})
 
 
 def joined(base: httpx.URL, reference: str) -> httpx.URL:
-    """The URL that a reference means in a document from `base`, as Go resolves it: empty parts of a path stay, so that
-    `//` stays as it is written. Raises httpx.InvalidURL, ValueError.
+    """Resolve a reference against `base` as Go does, preserving empty path segments.
+
+    Raises httpx.InvalidURL or ValueError.
     """
-    if _PATH.fullmatch(reference) and (place := _PLACE.match(str(base))):
-        return _read(f"{place[0]}{reference}")
+    if _PATH.fullmatch(reference) and (origin := _PLACE.match(str(base))):
+        return _read(f"{origin[0]}{reference}")
     target = _read(reference)
     if target.scheme and target.host and _WHOLE.fullmatch(text := str(target)):
         return _read(text)
     path = target.raw_path
     if target.scheme or target.host or not path or path.startswith((b"/", b"?")):
         return base.join(reference)
-    folder = base.raw_path.partition(b"?")[0].rpartition(b"/")[0]
-    return base.copy_with(raw_path=folder + b"/" + path, fragment=target.fragment or None)
+    directory = base.raw_path.partition(b"?")[0].rpartition(b"/")[0]
+    return base.copy_with(raw_path=directory + b"/" + path, fragment=target.fragment or None)
 
 
 def resolved(base: str, reference: str, *, stage: Stage, by_operator: bool = False) -> str:
-    """The absolute URL that `reference` means in a document from `base`, without its fragment.
+    """Resolve a URL from a response and drop its fragment. `validate_request_url` checks it before use.
 
-    Whether it may be asked is judged when it is asked. Raises BadAnswerError for what is too long or no URL, and unless
-    `by_operator` wrote it for what leads from elsewhere into this machine or its network link.
+    Raises BadAnswerError if it is invalid or too long, or if a remote server points to a local address. `by_operator`
+    marks a user-supplied reference, which may be local.
     """
     if len(reference) > LONGEST_URL:
         raise BadAnswerError(
@@ -180,7 +181,7 @@ def resolved(base: str, reference: str, *, stage: Stage, by_operator: bool = Fal
 
 
 def first_url(text: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> httpx.URL:
-    """The URL of a first request. Raises BadAnswerError, which says why it may not be asked."""
+    """Parse the URL of an initial request. Raises BadAnswerError if it must not be requested."""
     import httpx
 
     if len(text) > LONGEST_URL:
@@ -206,7 +207,7 @@ def first_url(text: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> htt
 
 
 def objection(url: httpx.URL, insecure_hosts: frozenset[str]) -> str:
-    """Why the URL may not be asked at all, or the empty string."""
+    """Explain why a URL must not be requested, or return an empty string."""
     if url.scheme not in ("http", "https"):
         return f"the scheme “{url.scheme}” is not https" if url.scheme else "it is not absolute"
     if not url.host:
@@ -223,7 +224,7 @@ def objection(url: httpx.URL, insecure_hosts: frozenset[str]) -> str:
 
 
 def ip_address_of(host: str) -> _IPAddress | None:
-    """The IP address that the host is, in any spelling that a resolver takes, or None for a name."""
+    """Parse an IP address in any notation that a resolver accepts. Returns None for a hostname."""
     try:
         address: _IPAddress = ipaddress.ip_address(host)
     except ValueError:
@@ -242,7 +243,7 @@ def _is_ipv6(host: str) -> bool:
 
 
 def is_loopback(host: str) -> bool:
-    """Whether it is surely this machine: `localhost` or a loopback address in its usual spelling."""
+    """Check for `localhost` or a loopback address in standard notation."""
     if host.lower().rstrip(".") == "localhost":
         return True
     try:
@@ -252,7 +253,7 @@ def is_loopback(host: str) -> bool:
 
 
 def is_inside(host: str) -> bool:
-    """Whether nobody elsewhere can mean this place: this machine, the local link, no place at all."""
+    """Check for a loopback, link-local, unspecified or multicast host, which remote servers must not link to."""
     name = host.lower().rstrip(".")
     if name == "localhost" or name.endswith(".localhost"):
         return True

@@ -1,4 +1,4 @@
-"""Exact versions of providers: parse, render, order as the clients do."""
+"""Provider versions, parsed and ordered as in Terraform and OpenTofu."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from msgspec import Struct
 from lockwarden.core.values.errors import InvalidVersionError
 
 MAX_NUMBER: Final = 2**64 - 1
-"""The clients keep the three numbers in 64 bits and crash on a larger one."""
+"""Terraform and OpenTofu store each number in 64 bits and crash on larger values."""
 MAX_LENGTH: Final = 1024
-"""Characters in a version. The clients have no such limit; real versions have a few dozen."""
+"""Maximum version length. Terraform has no limit, but real versions have a few dozen characters at most."""
 
 _MAX_DIGITS: Final = len(str(MAX_NUMBER))
 _EXTRA: Final = r"[0-9A-Za-z.-]+"
@@ -23,7 +23,7 @@ _HINT: Final = "a version looks like 1.2.3 or 1.2.3-beta.1"
 
 
 class Version(Struct, frozen=True):
-    """One exact version. Equality is exact; order ignores the metadata, so `a <= b <= a` does not mean `a == b`."""
+    """An exact version. Ordering ignores build metadata, so `a <= b <= a` does not imply `a == b`."""
 
     major: int
     minor: int
@@ -50,12 +50,12 @@ class Version(Struct, frozen=True):
 
     @property
     def unspecified(self) -> bool:
-        """Whether it is the clients' sentinel `0.0.0`, which no constraint allows and nobody can install."""
+        """Whether this is the sentinel `0.0.0`, which matches no constraint and cannot be installed."""
         return self == _UNSPECIFIED
 
     @property
     def order_key(self) -> tuple[object, ...]:
-        """What the order compares: the numbers, then releases above pre-releases, then the pre-release's parts."""
+        """Sorts by number, then pre-releases before the release, then by pre-release identifiers."""
         return (self.major, self.minor, self.patch, *_prerelease_key(self.prerelease))
 
     def __lt__(self, other: Version) -> bool:
@@ -75,7 +75,7 @@ class Version(Struct, frozen=True):
 
     @property
     def suffix(self) -> str:
-        """The pre-release and the metadata with their leading signs."""
+        """The `-PRERELEASE+METADATA` suffix."""
         pre = f"-{self.prerelease}" if self.prerelease else ""
         return f"{pre}+{self.metadata}" if self.metadata else pre
 
@@ -84,7 +84,7 @@ _UNSPECIFIED: Final = Version(0, 0, 0)
 
 
 def parse_number(digits: str) -> int:
-    """One number of a version. Raises InvalidVersionError when it does not fit into 64 bits."""
+    """Parse a version component. Raises InvalidVersionError if it does not fit in 64 bits."""
     significant = digits.lstrip("0")
     if len(significant) > _MAX_DIGITS or int(significant or "0") > MAX_NUMBER:
         raise InvalidVersionError(
@@ -95,10 +95,10 @@ def parse_number(digits: str) -> int:
 
 
 def _prerelease_key(prerelease: str) -> tuple[int, tuple[tuple[bool, bool, int, str], ...]]:
-    """Where a pre-release stands among those of the same numbers; a release (no pre-release) stands above all.
+    """Return the sort key of a pre-release. A release sorts after all its pre-releases.
 
-    Unlike SemVer, the clients look at the number of dots before the content: at every part, the side that has no
-    further part is lower. Parts of digits only are below others and compare by length, then by text.
+    Unlike SemVer, Terraform and OpenTofu check at each identifier whether another follows, and the version that ends
+    first is lower. Numeric identifiers sort before others and compare by length, then as text.
     """
     if not prerelease:
         return (1, ())

@@ -1,4 +1,4 @@
-"""Which addresses a terminal or a browser may be given: those whose text says all of what they lead to. Pure."""
+"""Decides which URLs are safe to display as clickable links."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ _LINK: Final = re.compile(
     r"(?::[0-9]{1,5})?"
     r"(?:[/?#][A-Za-z0-9._~!$&()*+,;=:@%/?#\[\]-]*)?"
 )
-"""No user before the host, which would read as another host; no blank, quote, backslash, bracket of markup, control or
-letter beyond ASCII, which a terminal could act on or two readers could read differently."""
+"""Excludes user information, which can disguise the host.
+
+Also excludes whitespace, quotes, backslashes, angle brackets, control characters and non-ASCII letters, which terminals
+may act on or URL parsers may interpret differently.
+"""
 
 
 def web_link(address: str) -> str:
-    """The address, where it may be followed just as it is written; empty for everything else.
-
-    It says nothing of who answers there.
-    """
+    """Return the URL if it is safe to link verbatim, or an empty string. This does not mean the site is trusted."""
     return address if len(address) <= _LONGEST and _LINK.fullmatch(address) else ""

@@ -1,7 +1,6 @@
-"""Bundles that the operator gives as files: held against what a source gave out, by digest alone.
+"""Matches user-supplied Sigstore bundles to packages and checksum files by digest.
 
-A bundle may be about the archive of a package, or about the list of checksums that names it. What else it says of
-itself, such as a file's name, is shown and decides nothing.
+Other claims in a bundle, such as file names, are only displayed.
 """
 
 from __future__ import annotations
@@ -22,43 +21,42 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 
 MAX_BUNDLES: Final = 256
-"""Of one run."""
 _SHA256: Final = 64
 
 
 class GivenBundle(Struct, frozen=True, kw_only=True):
-    """One bundle of a file."""
+    """A Sigstore bundle read from a local file."""
 
     name: str
-    """The file's, as the operator wrote it."""
+    """The file name as the user typed it."""
     data: bytes
     digests: frozenset[str]
-    """SHA-256 of what it says that it is about, in lower-case digits."""
+    """The SHA-256 digests of the bundle's claimed subjects, in lower-case hex."""
 
 
 def bundles_in(data: bytes, name: str) -> tuple[GivenBundle, ...]:
-    """The bundles of a file: one, one a line, or as a forge's answer lists them. Raises EvidenceError."""
-    return tuple(_given(each, name) for each in _documents(data))
+    """Parse a single bundle, JSON Lines, or an attestations API response. Raises EvidenceError."""
+    return tuple(_given(document, name) for document in _documents(data))
 
 
 def _documents(data: bytes) -> Iterator[bytes]:
     try:
-        whole = read_object(data)
+        document = read_object(data)
     except EvidenceError:
         lines = [line for line in data.splitlines() if line.strip()]
         if len(lines) < 2:
             raise
         yield from lines
         return
-    listed = whole.get("attestations")
-    if not isinstance(listed, list):
+    attestations = document.get("attestations")
+    if not isinstance(attestations, list):
         yield data
         return
-    for each in listed:
-        held = each.get("bundle") if isinstance(each, dict) else None
-        if not isinstance(held, dict):
+    for attestation in attestations:
+        bundle = attestation.get("bundle") if isinstance(attestation, dict) else None
+        if not isinstance(bundle, dict):
             raise EvidenceError("lists an attestation without its bundle")
-        yield json.dumps(held).encode()
+        yield json.dumps(bundle).encode()
 
 
 def _given(data: bytes, name: str) -> GivenBundle:
@@ -69,10 +67,12 @@ def _given(data: bytes, name: str) -> GivenBundle:
 
 
 def _digests(bundle: dict[str, Any]) -> Iterator[str]:
-    bare, envelope = bundle.get("messageSignature"), bundle.get("dsseEnvelope")
-    if isinstance(bare, dict):
-        named = bare.get("messageDigest")
-        yield any_base64(named.get("digest") if isinstance(named, dict) else None, "message digest").hex()
+    message_signature, envelope = bundle.get("messageSignature"), bundle.get("dsseEnvelope")
+    if isinstance(message_signature, dict):
+        message_digest = message_signature.get("messageDigest")
+        yield any_base64(
+            message_digest.get("digest") if isinstance(message_digest, dict) else None, "message digest"
+        ).hex()
         return
     if not isinstance(envelope, dict):
         raise EvidenceError("is no Sigstore bundle")
@@ -85,31 +85,31 @@ def _digests(bundle: dict[str, Any]) -> Iterator[str]:
 
 
 class _About(Struct, frozen=True, kw_only=True):
-    """A document of a source that a bundle can be about, and what it leads to."""
+    """A document that a bundle can attest to, and the packages it covers."""
 
     document: SignedDocument
     packages: tuple[tuple[Hash, Platform | None], ...]
 
 
 def with_given(answer: SourceAnswer, bundles: tuple[GivenBundle, ...]) -> SourceAnswer:
-    """The answer, and beside it the signatures of each bundle that is about a document or archive in it.
+    """Add the signature of each bundle whose SHA-256 matches a package or checksum file in the result.
 
-    A bundle is about what has the SHA-256 that it names. Whether its signature is good is judged by a policy later.
+    The signatures are verified later, against the policy.
     """
     if not bundles:
         return answer
-    about = dict(_documents_of(answer))
+    subjects = dict(_documents_of(answer))
     signatures = []
     observations: list[tuple[Hash, Observation]] = []
     for bundle in bundles:
-        for digest in sorted(bundle.digests & about.keys()):
-            known = about[digest]
-            seen = from_bundle(bundle.data, known.document, signed=None, found_at=f"the file {bundle.name}")
-            signatures.append(seen)
-            if seen.material is not None:
+        for digest in sorted(bundle.digests & subjects.keys()):
+            subject = subjects[digest]
+            signature = from_bundle(bundle.data, subject.document, signed=None, found_at=f"the file {bundle.name}")
+            signatures.append(signature)
+            if signature.material is not None:
                 observations += [
-                    (hash_, OtherSignature(source=answer.source.id, platform=platform, signature=seen))
-                    for hash_, platform in known.packages
+                    (hash_, OtherSignature(source=answer.source.id, platform=platform, signature=signature))
+                    for hash_, platform in subject.packages
                 ]
     return replace(
         answer,
@@ -119,17 +119,19 @@ def with_given(answer: SourceAnswer, bundles: tuple[GivenBundle, ...]) -> Source
 
 
 def _documents_of(answer: SourceAnswer) -> Iterator[tuple[str, _About]]:
-    """Archives by their digest, and lists of checksums by theirs."""
-    lists: dict[str, dict[Hash, Platform | None]] = {}
-    for hash_, seen in answer.observations:
+    """Yield each package archive and checksum file with its digest."""
+    checksum_files: dict[str, dict[Hash, Platform | None]] = {}
+    for hash_, observation in answer.observations:
         if hash_.scheme == ZH and hash_.usable:
             digest = hash_.text.partition(":")[2]
-            document = SignedDocument(kind=SignedKind.PACKAGE, digest=f"sha256:{digest}", name=_named(seen))
-            yield digest, _About(document=document, packages=((hash_, seen.platform),))
-        listed = isinstance(seen, SignedBy) or (isinstance(seen, ReportedByRegistry) and seen.shape is ListShape.SUMS)
-        if listed and isinstance(seen, SignedBy | ReportedByRegistry):
-            lists.setdefault(seen.document.sha256, {}).setdefault(hash_, seen.platform)
-    for digest, hashes in lists.items():
+            document = SignedDocument(kind=SignedKind.PACKAGE, digest=f"sha256:{digest}", name=_named(observation))
+            yield digest, _About(document=document, packages=((hash_, observation.platform),))
+        listed = isinstance(observation, SignedBy) or (
+            isinstance(observation, ReportedByRegistry) and observation.shape is ListShape.SUMS
+        )
+        if listed and isinstance(observation, SignedBy | ReportedByRegistry):
+            checksum_files.setdefault(observation.document.sha256, {}).setdefault(hash_, observation.platform)
+    for digest, hashes in checksum_files.items():
         document = SignedDocument(kind=SignedKind.SHA256SUMS, digest=f"sha256:{digest}", name="the list of checksums")
         yield digest, _About(document=document, packages=tuple(hashes.items()))
 

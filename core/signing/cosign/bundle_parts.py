@@ -1,6 +1,6 @@
-"""The parts of a Sigstore bundle with a certificate, held against their form before a library verifies them.
+"""Validates the structure of a keyless Sigstore bundle before it is verified.
 
-What a library says of its failures is prose. So whatever can be told apart beforehand is told apart here.
+The sigstore library reports failures only as text, so errors are classified here wherever possible.
 """
 
 from __future__ import annotations
@@ -12,38 +12,34 @@ from msgspec import Struct
 from lockwarden.core.signing.cosign.strict_json import EvidenceError, any_base64
 
 MAX_PROOF: Final = 64
-"""Hashes of an inclusion proof. A log with a thousand million entries has thirty."""
+"""Maximum hashes in an inclusion proof. A log with a billion entries needs 30."""
 MAX_TOKENS: Final = 32
-"""Time-stamps of one bundle."""
 _KINDS: Final = frozenset({("hashedrekord", "0.0.1"), ("hashedrekord", "0.0.2"), ("dsse", "0.0.1")})
 _LATEST: Final = 2**40
-"""Seconds since 1970: later than any clock."""
 _LARGEST: Final = 2**63
 
 
 class BundleParts(Struct, frozen=True, kw_only=True):
-    """What a bundle has, beside its signature."""
+    """The verification material of a bundle."""
 
     certificate: bytes = b""
-    """The leaf's, in DER form."""
+    """The DER-encoded leaf certificate."""
     log_id: bytes = b""
-    """Of the one log entry."""
     promised_at: int | None = None
-    """The time, in seconds since 1970, that the log promises; only a promise that verifies proves it."""
+    """The Unix time in the log's inclusion promise. Untrusted until the promise is verified."""
     tokens: int = 0
-    """Time-stamps of authorities."""
     unsupported: str = ""
     unproven: str = ""
-    """Why no log can be shown to hold it."""
+    """Why inclusion in a transparency log cannot be proven."""
 
 
 def bundle_parts(bundle: dict[str, Any]) -> BundleParts:
-    """The parts of a bundle whose signature was read already. Raises EvidenceError."""
+    """Extract the verification material of a bundle whose signature has been parsed. Raises EvidenceError."""
     material = bundle["verificationMaterial"]
     certificate = _leaf(material)
-    stamps = material.get("timestampVerificationData")
-    tokens = stamps.get("rfc3161Timestamps") if isinstance(stamps, dict) else None
-    count = len(tokens) if isinstance(tokens, list) else 0
+    timestamp_data = material.get("timestampVerificationData")
+    timestamps = timestamp_data.get("rfc3161Timestamps") if isinstance(timestamp_data, dict) else None
+    count = len(timestamps) if isinstance(timestamps, list) else 0
     if count > MAX_TOKENS:
         raise EvidenceError(f"has {count} time-stamps; the limit is {MAX_TOKENS}")
     entries = material.get("tlogEntries")
@@ -57,26 +53,28 @@ def bundle_parts(bundle: dict[str, Any]) -> BundleParts:
 
 
 def _leaf(material: dict[str, Any]) -> bytes:
-    """The certificate that signed: the only one, or the first of a chain, whose others prove nothing."""
-    held = material.get("certificate")
-    if held is None:
+    """Return the signing certificate. The rest of a chain is untrusted and ignored."""
+    leaf = material.get("certificate")
+    if leaf is None:
         chain = material["x509CertificateChain"]
         certificates = chain.get("certificates") if isinstance(chain, dict) else None
-        held = certificates[0] if isinstance(certificates, list) and certificates else None
-    if not isinstance(held, dict):
+        leaf = certificates[0] if isinstance(certificates, list) and certificates else None
+    if not isinstance(leaf, dict):
         raise EvidenceError("has a certificate that is none")
-    return any_base64(held.get("rawBytes"), "certificate")
+    return any_base64(leaf.get("rawBytes"), "certificate")
 
 
 def _with_entry(certificate: bytes, entry: dict[str, Any], tokens: int) -> BundleParts:
     kind = entry.get("kindVersion")
-    named = (kind.get("kind"), kind.get("version")) if isinstance(kind, dict) else (None, None)
-    if named not in _KINDS:
-        return BundleParts(certificate=certificate, unsupported=f"log entries of the kind {named[0]} {named[1]}")
+    kind_version = (kind.get("kind"), kind.get("version")) if isinstance(kind, dict) else (None, None)
+    if kind_version not in _KINDS:
+        return BundleParts(
+            certificate=certificate, unsupported=f"log entries of the kind {kind_version[0]} {kind_version[1]}"
+        )
     log = entry.get("logId")
     log_id = any_base64(log.get("keyId") if isinstance(log, dict) else None, "log's ID")
     _number(entry, "logIndex", _LARGEST)
-    promised_at = _number(entry, "integratedTime", _LATEST)
+    integrated_time = _number(entry, "integratedTime", _LATEST)
     proof, promise = entry.get("inclusionProof"), entry.get("inclusionPromise")
     if not isinstance(proof, dict):
         return BundleParts(certificate=certificate, unproven="its log entry has no proof of inclusion")
@@ -88,12 +86,12 @@ def _with_entry(certificate: bytes, entry: dict[str, Any], tokens: int) -> Bundl
     if not promise and not tokens:
         return BundleParts(certificate=certificate, unproven="neither a log nor an authority proves its time")
     return BundleParts(
-        certificate=certificate, log_id=log_id, promised_at=promised_at if promise else None, tokens=tokens
+        certificate=certificate, log_id=log_id, promised_at=integrated_time if promise else None, tokens=tokens
     )
 
 
 def _number(holder: dict[str, Any], name: str, limit: int) -> int:
-    """A number, which this format writes as text. Absent ones are zero."""
+    """Read an integer, which protobuf JSON encodes as a string and omits when zero."""
     value = holder.get(name, 0)
     if isinstance(value, str) and value.isascii() and value.isdigit() and len(value) < 20:
         value = int(value)

@@ -1,6 +1,6 @@
-"""Who a certificate of Sigstore's kind is for, in its own words. Whether to believe them, the verification says.
+"""Extracts the claimed identity from a Fulcio certificate, without verifying it.
 
-Source: Fulcio, "Sigstore OID information". Only the newer extensions are read, whose texts are DER.
+See Fulcio's "Sigstore OID information". Only the newer, DER-encoded extensions are read.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ _LONGEST: Final = 2_048
 
 @lru_cache(maxsize=256)
 def named_signer(der: bytes) -> Signer:
-    """The identity that a certificate names, of which nothing is verified.
+    """Return a certificate's unverified identity.
 
-    Raises EvidenceError for bytes that are no certificate, and for one that does not name exactly one identity.
+    Raises EvidenceError if the certificate is invalid or does not have exactly one identity.
     """
     from cryptography import x509
 
@@ -33,14 +33,14 @@ def named_signer(der: bytes) -> Signer:
         certificate = x509.load_der_x509_certificate(der)
         names = _names(certificate)
         extensions = {extension.oid.dotted_string: extension.value for extension in certificate.extensions}
-    except Exception as error:  # whatever hostile DER makes the library raise
+    except Exception as error:  # malformed DER can raise many exception types
         raise EvidenceError("has a certificate that cannot be read") from error
     if len(names) != 1:
         raise EvidenceError(f"has a certificate that names {len(names)} identities")
     texts = {
-        number: _text(held.value)
+        number: _text(custom.value)
         for number in (_ISSUER, _REPOSITORY, _REF)
-        if isinstance(held := extensions.get(f"{_ARC}.{number}"), x509.UnrecognizedExtension)
+        if isinstance(custom := extensions.get(f"{_ARC}.{number}"), x509.UnrecognizedExtension)
     }
     return Signer(
         scheme=SignatureScheme.SIGSTORE,
@@ -54,22 +54,22 @@ def named_signer(der: bytes) -> Signer:
 def _names(certificate: Certificate) -> list[str]:
     from cryptography import x509
 
-    held = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
-    found: list[str] = []
-    for name in held:
+    alternative_names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    identities: list[str] = []
+    for name in alternative_names:
         if isinstance(name, x509.RFC822Name | x509.UniformResourceIdentifier):
-            found.append(name.value)
+            identities.append(name.value)
         elif isinstance(name, x509.OtherName) and name.type_id.dotted_string == f"{_ARC}.{_OTHER_NAME}":
-            found.append(_text(name.value))
+            identities.append(_text(name.value))
         else:
-            found.append("")
-    if not all(0 < len(each) <= _LONGEST for each in found):
+            identities.append("")
+    if not all(0 < len(identity) <= _LONGEST for identity in identities):
         raise EvidenceError("has a certificate for a name of another kind")
-    return found
+    return identities
 
 
 def _text(der: bytes) -> str:
-    """A UTF8String in DER. Raises EvidenceError for anything else."""
+    """Decode a DER UTF8String. Raises EvidenceError for anything else."""
     if len(der) < 2 or der[0] != _UTF8:
         raise EvidenceError("has a certificate with a text that is none")
     length, start = der[1], 2

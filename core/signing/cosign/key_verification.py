@@ -1,4 +1,4 @@
-"""Who made a signature, among the keys that somebody brings. Without keys nobody is known."""
+"""Verifies cosign signatures against the public keys in a policy."""
 
 from __future__ import annotations
 
@@ -16,13 +16,12 @@ _NOT_PURE: Final = "not good as pure Ed25519; the pre-hashed form, which cosign 
 
 
 def by_keys(seen: SeenSignature, material: SignatureMaterial, keys: Iterable[bytes]) -> SeenSignature:
-    """The signature judged by these keys, each in DER form.
+    """Verify a signature against DER-encoded keys, starting with the key in its hint.
 
-    The key that the signature names is tried first; the name decides nothing else. Only under that key can it be bad:
-    any other key simply did not make it.
+    Only a failure with the hinted key makes the signature bad. A failure with any other key leaves the signer unknown.
     """
-    known = {fingerprint_of(spki): spki for spki in keys}
-    ordered = sorted(known.items(), key=lambda each: each[0] != material.hint)
+    keys_by_fingerprint = {fingerprint_of(spki): spki for spki in keys}
+    ordered = sorted(keys_by_fingerprint.items(), key=lambda item: item[0] != material.hint)
     results = {}
     for fingerprint, spki in ordered:
         results[fingerprint] = verified(spki, material.signed, material.signature)
@@ -43,9 +42,9 @@ def by_keys(seen: SeenSignature, material: SignatureMaterial, keys: Iterable[byt
 
 
 def _unknown(results: Iterable[Verified]) -> str:
-    tried = list(results)
-    if not tried:
+    attempts = list(results)
+    if not attempts:
         return "the policy names no key that could have made it"
-    count = "the one known key" if len(tried) == 1 else f"any of the {len(tried)} known keys"
-    edwards = f", {_NOT_PURE}" if Verified.NOT_AS_PURE_ED25519 in tried else ""
-    return f"it is not by {count}, or it is broken{edwards}"
+    keys = "the one known key" if len(attempts) == 1 else f"any of the {len(attempts)} known keys"
+    ed25519_note = f", {_NOT_PURE}" if Verified.NOT_AS_PURE_ED25519 in attempts else ""
+    return f"it is not by {keys}, or it is broken{ed25519_note}"

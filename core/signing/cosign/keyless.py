@@ -1,7 +1,8 @@
-"""Verifies a Sigstore bundle with a certificate by a trusted root that the operator gives. Nobody is asked.
+"""Verifies keyless Sigstore bundles offline against a user-supplied trusted root.
 
-The chain, the log and the times are verified by `sigstore`, an optional extra, which is loaded here alone and late.
-What it leaves open is ours: the life of logs and authorities, what was signed, and who may sign.
+The optional `sigstore` package, imported lazily and only here, verifies the certificate chain, log entry and
+timestamps. Lockwarden checks the validity periods of logs and authorities, the signed subject and the signer's
+identity.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ _LONGEST: Final = 200
 
 
 class IdentityOutcome(Struct, frozen=True, kw_only=True):
-    """What came of a bundle under one trusted root."""
+    """The result of verifying a bundle against one trusted root."""
 
     state: EvidenceState
     detail: str = ""
@@ -35,7 +36,7 @@ class IdentityOutcome(Struct, frozen=True, kw_only=True):
 
 
 def claiming(seen: SeenSignature, material: SignatureMaterial) -> SeenSignature:
-    """The signature with the identity that its certificate claims. Nothing is verified: anybody can write it there."""
+    """Attach the identity from the certificate. It is not verified and may be forged."""
     try:
         parts = bundle_parts(read_object(material.signed))
         return replace(seen, signer=named_signer(parts.certificate), material=material)
@@ -44,10 +45,10 @@ def claiming(seen: SeenSignature, material: SignatureMaterial) -> SeenSignature:
 
 
 def by_identity(seen: SeenSignature, material: SignatureMaterial, root: bytes) -> SeenSignature:
-    """The signature judged by a trusted root: good, or why not.
+    """Verify a keyless signature against a trusted root.
 
-    Good says that some authority of the root gave the certificate, and that the signature was made while it held. It
-    does not say that the one who signed may: that is for the rules of a policy.
+    A good result proves that an authority in the root issued the certificate and that it was valid at signing time.
+    Whether the signer is authorised is up to the policy.
     """
     outcome = _verified(material.signed, root, seen.document.digest)
     if outcome.state is not EvidenceState.GOOD:
@@ -62,7 +63,6 @@ def by_identity(seen: SeenSignature, material: SignatureMaterial, root: bytes) -
 
 
 def installed() -> bool:
-    """Whether the optional extra that verifies such bundles is installed."""
     return find_spec("sigstore") is not None
 
 
@@ -87,18 +87,18 @@ def _verified(data: bytes, root: bytes, digest: str) -> IdentityOutcome:
 
 
 def _by_library(data: bytes, root: bytes, trusted: dict[str, Any], parts: BundleParts, digest: str) -> IdentityOutcome:
-    """What the library says, and then what it says of a root without all whose time was over."""
-    first = _asked(data, root, digest, parts)
-    if first.state is not EvidenceState.GOOD:
-        return first
-    if first.signed_at is None:
+    """Verify the bundle, then verify it again with only the logs and authorities valid at signing time."""
+    outcome = _asked(data, root, digest, parts)
+    if outcome.state is not EvidenceState.GOOD:
+        return outcome
+    if outcome.signed_at is None:
         return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail="several time-stamps and no promise of a log")
-    living = _living_at(trusted, first.signed_at)
-    if living == trusted:
-        return first
-    again = _asked(data, json.dumps(living).encode(), digest, parts)
-    if again.state is EvidenceState.GOOD:
-        return again
+    active_root = _living_at(trusted, outcome.signed_at)
+    if active_root == trusted:
+        return outcome
+    active_outcome = _asked(data, json.dumps(active_root).encode(), digest, parts)
+    if active_outcome.state is EvidenceState.GOOD:
+        return active_outcome
     return IdentityOutcome(
         state=EvidenceState.CERTIFICATE_NOT_VALID,
         detail="its log or the authority of its certificate was not in force when it was signed",
@@ -131,19 +131,19 @@ def _asked(data: bytes, root: bytes, digest: str, parts: BundleParts) -> Identit
         return IdentityOutcome(state=EvidenceState.CERTIFICATE_NOT_VALID, detail=_shown(error))
     except VerificationError as error:
         return IdentityOutcome(state=_state_of(str(error)), detail=_shown(error))
-    except Exception as error:  # the library lets other libraries' errors through; none of them verifies anything
+    except Exception as error:  # sigstore leaks exceptions from its dependencies; treat them all as failures
         return IdentityOutcome(state=EvidenceState.MALFORMED, detail=_shown(error))
 
 
 class _Anybody:
-    """Accepts every identity: who may sign is judged afterwards, by rules of our own."""
+    """A sigstore policy that defers identity checks to Lockwarden's own policy."""
 
     def verify(self, cert: object) -> None:
-        """Nothing is refused."""
+        """Accept any certificate."""
 
 
 def _state_of(said: str) -> EvidenceState:
-    """The state behind the library's words; what cannot be told apart is a bad signature, never a milder thing."""
+    """Map a sigstore error message to a state. An unrecognised error is a bad signature."""
     if "expired at time of signing" in said:
         return EvidenceState.CERTIFICATE_NOT_VALID
     if "Invalid Timestamp Response" in said:
@@ -156,19 +156,19 @@ def _state_of(said: str) -> EvidenceState:
 
 
 def _proven_time(bundle: Any, parts: BundleParts) -> datetime | None:
-    """The time that the log promised, or that the one authority signed, once both have verified."""
+    """Return the time from a verified bundle's inclusion promise or its only timestamp."""
     if parts.promised_at is not None:
         return datetime.fromtimestamp(parts.promised_at, tz=UTC)
-    stamps = bundle.verification_material.timestamp_verification_data.rfc3161_timestamps
-    times: list[datetime] = [stamp.tst_info.gen_time for stamp in stamps]
+    timestamps = bundle.verification_material.timestamp_verification_data.rfc3161_timestamps
+    times: list[datetime] = [timestamp.tst_info.gen_time for timestamp in timestamps]
     return times[0] if len(times) == 1 else None
 
 
 def _log(trusted: dict[str, Any], log_id: bytes) -> dict[str, Any] | None:
     for log in _listed(trusted, "tlogs"):
-        held = log.get("logId")
+        identifier = log.get("logId")
         try:
-            if isinstance(held, dict) and any_base64(held.get("keyId"), "log's ID") == log_id:
+            if isinstance(identifier, dict) and any_base64(identifier.get("keyId"), "log's ID") == log_id:
                 return log
         except EvidenceError:
             continue
@@ -176,40 +176,40 @@ def _log(trusted: dict[str, Any], log_id: bytes) -> dict[str, Any] | None:
 
 
 def _living_at(trusted: dict[str, Any], when: datetime) -> dict[str, Any]:
-    """The root without the authorities and logs that were not in force at a time."""
-    kept: dict[str, Any] = {
-        name: [each for each in _listed(trusted, name) if _in_force(each, when)]
+    """Remove the authorities and logs that were not valid at `when`."""
+    active: dict[str, Any] = {
+        name: [party for party in _listed(trusted, name) if _in_force(party, when)]
         for name in ("certificateAuthorities", "tlogs", "ctlogs", "timestampAuthorities")
         if name in trusted
     }
-    return {**trusted, **kept}
+    return {**trusted, **active}
 
 
 def _in_force(party: dict[str, Any], when: datetime) -> bool:
     key = party.get("publicKey")
-    valid = party.get("validFor", key.get("validFor") if isinstance(key, dict) else None)
-    if not isinstance(valid, dict):
+    period = party.get("validFor", key.get("validFor") if isinstance(key, dict) else None)
+    if not isinstance(period, dict):
         return True
     try:
-        start, end = (_time(valid.get(name)) for name in ("start", "end"))
+        start, end = (_time(period.get(name)) for name in ("start", "end"))
     except ValueError:
         return False
     return (start is None or start <= when) and (end is None or when <= end)
 
 
 def _time(text: Any) -> datetime | None:
-    """A time of the root; None where it is open. Raises ValueError."""
+    """Parse a validity bound, where None means unbounded. Raises ValueError."""
     if text is None:
         return None
-    found = datetime.fromisoformat(str(text))
-    return found if found.tzinfo else found.replace(tzinfo=UTC)
+    timestamp = datetime.fromisoformat(str(text))
+    return timestamp if timestamp.tzinfo else timestamp.replace(tzinfo=UTC)
 
 
 def _listed(trusted: dict[str, Any], name: str) -> list[dict[str, Any]]:
-    held = trusted.get(name)
-    return [each for each in held if isinstance(each, dict)] if isinstance(held, list) else []
+    entries = trusted.get(name)
+    return [entry for entry in entries if isinstance(entry, dict)] if isinstance(entries, list) else []
 
 
 def _shown(error: Exception) -> str:
-    told = " ".join(str(error).split()) or type(error).__name__
-    return told if len(told) <= _LONGEST else f"{told[:_LONGEST]}…"
+    message = " ".join(str(error).split()) or type(error).__name__
+    return message if len(message) <= _LONGEST else f"{message[:_LONGEST]}…"

@@ -1,7 +1,7 @@
-"""Public keys of cosign's kind, and whether one made a signature. The key's type alone decides how it signs.
+"""Loads cosign public keys and verifies signatures. The key type determines the algorithm.
 
-Source: cosign, "Signature Specification", and what its version 3.1.3 does. A success says that the holder of the key
-signed these bytes, never who that is.
+Follows cosign's "Signature Specification" and the behaviour of cosign 3.1.3. A good signature proves that the key's
+holder signed the bytes, not who the holder is.
 """
 
 from __future__ import annotations
@@ -16,24 +16,24 @@ if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.types import PublicKeyTypes
 
 SMALLEST_RSA: Final = 2_048
-"""Bits. A signature by a shorter key proves little, so it is not verified."""
+"""Shorter keys are too weak to trust."""
 LARGEST_RSA: Final = 16_384
-"""Bits. Verifying by a larger key would take long."""
+"""Longer keys are too slow to verify."""
 _SUPPORTED: Final = "ECDSA over P-256, P-384 or P-521, RSA of 2048 bits or more, and Ed25519 are supported"
 
 
 class Verified(Enum):
-    """What came of verifying a signature with one key."""
+    """The result of verifying a signature with one key."""
 
     GOOD = auto()
     WRONG = auto()
     NOT_AS_PURE_ED25519 = auto()
-    """It may be a pre-hashed one, which is what cosign makes with such keys, and which is not supported."""
+    """The signature may use Ed25519ph, which cosign produces and Lockwarden does not support."""
 
 
 @lru_cache(maxsize=64)
 def load_key(spki: bytes) -> PublicKeyTypes:
-    """The key in its DER form. Raises InputError when it is none, or of a kind that is not supported."""
+    """Load a DER-encoded public key. Raises InputError if it is invalid or unsupported."""
     from cryptography.exceptions import UnsupportedAlgorithm
     from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, SECP384R1, SECP521R1, EllipticCurvePublicKey
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
@@ -48,21 +48,21 @@ def load_key(spki: bytes) -> PublicKeyTypes:
         case EllipticCurvePublicKey():
             if isinstance(key.curve, SECP256R1 | SECP384R1 | SECP521R1):
                 return key
-            what = f"an ECDSA key over {key.curve.name}"
+            key_type = f"an ECDSA key over {key.curve.name}"
         case RSAPublicKey():
             if SMALLEST_RSA <= key.key_size <= LARGEST_RSA:
                 return key
-            what = f"an RSA key of {key.key_size} bits"
+            key_type = f"an RSA key of {key.key_size} bits"
         case Ed25519PublicKey():
             return key
         case _:
-            what = "a key of another kind"
-    raise InputError(f"it holds {what}", hint=_SUPPORTED)
+            key_type = "a key of another kind"
+    raise InputError(f"it holds {key_type}", hint=_SUPPORTED)
 
 
 @lru_cache(maxsize=4_096)
 def verified(spki: bytes, signed: bytes, signature: bytes) -> Verified:
-    """Whether the key made the signature over these bytes. Raises InputError for a key that is not supported."""
+    """Verify a signature over `signed`. Raises InputError for an unsupported key."""
     from cryptography.exceptions import InvalidSignature
     from cryptography.hazmat.primitives.asymmetric.ec import ECDSA, EllipticCurvePublicKey
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey

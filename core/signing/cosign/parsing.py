@@ -1,7 +1,7 @@
-"""Takes signatures apart that lie in a registry: the layers of the old layout, and Sigstore bundles.
+"""Parses cosign signatures from OCI registries, as legacy signature layers or Sigstore bundles.
 
-What is wrong with their form is told at once. Whose they are, and so whether they are right, is told by the keys that a
-policy brings; until then a well-formed signature is one that no known key made.
+Format errors are reported immediately. A well-formed signature stays in the NO_KNOWN_KEY state until it is verified
+against a policy's keys.
 """
 
 from __future__ import annotations
@@ -27,7 +27,6 @@ SIMPLE_SIGNING: Final = "application/vnd.dev.cosign.simplesigning.v1+json"
 BUNDLE: Final = "application/vnd.dev.sigstore.bundle.v0.3+json"
 BUNDLES: Final = frozenset({BUNDLE, *(f"application/vnd.dev.sigstore.bundle+json;version=0.{n}" for n in (1, 2, 3))})
 MAX_BUNDLE: Final = 1024 * 1024
-"""Bytes."""
 SIGNATURE_ANNOTATION: Final = "dev.cosignproject.cosign/signature"
 _OLD: Final = "dev.sigstore.cosign/"
 _LONGEST_SIGNATURE: Final = 8 * 1024
@@ -35,20 +34,20 @@ _SHA256: Final = 32
 
 
 def is_bundle(media_type: str) -> bool:
-    """Whether a layer says that it is a Sigstore bundle, of whatever version."""
+    """Check whether a media type is that of a known Sigstore bundle version."""
     return media_type.replace(" ", "") in BUNDLES
 
 
 def from_layer(
     payload: bytes, annotations: Mapping[str, str], document: SignedDocument, *, found_at: str
 ) -> SeenSignature:
-    """One layer of the old layout: what is signed, and beside it the signature, which nothing protects."""
-    seen = _nobody_known(SignatureScheme.COSIGN_KEY, document, found_at)
+    """Parse a legacy layer. The signature is in its annotations, which are not authenticated."""
+    record = _nobody_known(SignatureScheme.COSIGN_KEY, document, found_at)
     log = LogState.NOT_CHECKED if annotations.get(f"{_OLD}bundle") else LogState.NONE
-    seen = replace(seen, log=log)
+    record = replace(record, log=log)
     if annotations.get(f"{_OLD}certificate"):
         return replace(
-            seen,
+            record,
             scheme=SignatureScheme.SIGSTORE,
             signer=Signer(scheme=SignatureScheme.SIGSTORE),
             state=EvidenceState.UNSUPPORTED,
@@ -57,64 +56,66 @@ def from_layer(
     try:
         signature = _signature(standard_base64(annotations.get(SIGNATURE_ANNOTATION), "signature"))
     except EvidenceError as error:
-        return _malformed(seen, str(error))
-    return _with_key_material(seen, payload, signature, simple_signing(payload, document.digest))
+        return _malformed(record, str(error))
+    return _with_key_material(record, payload, signature, simple_signing(payload, document.digest))
 
 
 def from_bundle(data: bytes, document: SignedDocument, *, signed: bytes | None, found_at: str) -> SeenSignature:
-    """One Sigstore bundle beside a document, whose own bytes are `signed` where they are at hand."""
-    seen = _nobody_known(SignatureScheme.COSIGN_KEY, document, found_at)
+    """Parse a Sigstore bundle for `document`. `signed` is the document's content, if available."""
+    record = _nobody_known(SignatureScheme.COSIGN_KEY, document, found_at)
     try:
         if len(data) > MAX_BUNDLE:
             raise EvidenceError(f"has more than {MAX_BUNDLE} bytes")
-        return _from_bundle(read_object(data), data, seen, signed)
+        return _from_bundle(read_object(data), data, record, signed)
     except EvidenceError as error:
-        return _malformed(seen, f"the bundle {error}")
+        return _malformed(record, f"the bundle {error}")
 
 
 def _from_bundle(bundle: dict[str, Any], data: bytes, seen: SeenSignature, signed: bytes | None) -> SeenSignature:
     media_type = bundle.get("mediaType")
-    envelope, bare = bundle.get("dsseEnvelope"), bundle.get("messageSignature")
-    if (envelope is None) == (bare is None):
+    envelope, message_signature = bundle.get("dsseEnvelope"), bundle.get("messageSignature")
+    if (envelope is None) == (message_signature is None):
         raise EvidenceError("has not exactly one of “dsseEnvelope” and “messageSignature”")
     material = bundle.get("verificationMaterial")
     if not isinstance(material, dict):
         raise EvidenceError("has no verification material")
     key = material.get("publicKey")
-    certified = [name for name in ("certificate", "x509CertificateChain") if material.get(name) is not None]
-    if (key is None) is not bool(certified) or len(certified) > 1:
+    certificate_fields = [name for name in ("certificate", "x509CertificateChain") if material.get(name) is not None]
+    if (key is None) is not bool(certificate_fields) or len(certificate_fields) > 1:
         raise EvidenceError("has not exactly one of a public key's hint and a certificate")
-    if certified:
+    if certificate_fields:
         seen = replace(seen, scheme=SignatureScheme.SIGSTORE, signer=Signer(scheme=SignatureScheme.SIGSTORE))
     if not isinstance(media_type, str) or not is_bundle(media_type):
         return replace(seen, state=EvidenceState.UNSUPPORTED, detail="bundles of this version are not known here")
     seen = replace(seen, log=LogState.NOT_CHECKED if material.get("tlogEntries") else LogState.NONE)
-    signature, over, stated = _signed_by(envelope, bare, seen.document, signed, provenance=bool(certified))
-    if certified:
-        return _with_identity_material(seen, data, signature, stated, bundle)
-    if over is None:
+    signature, signed_bytes, checked = _signed_by(
+        envelope, message_signature, seen.document, signed, provenance=bool(certificate_fields)
+    )
+    if certificate_fields:
+        return _with_identity_material(seen, data, signature, checked, bundle)
+    if signed_bytes is None:
         return replace(seen, state=EvidenceState.UNSUPPORTED, detail="the signed bytes themselves are not at hand")
     if not isinstance(key, dict):
         raise EvidenceError("has a public key that is no object")
-    return _with_key_material(seen, over, signature, stated, hint=_hint(key.get("hint")))
+    return _with_key_material(seen, signed_bytes, signature, checked, hint=_hint(key.get("hint")))
 
 
 def _signed_by(
     envelope: Any, bare: Any, document: SignedDocument, signed: bytes | None, *, provenance: bool
 ) -> tuple[bytes, bytes | None, Stated]:
-    """The signature, the exact bytes that it covers, and what these state."""
+    """Return the signature, the exact bytes it covers, and the result of checking its subject."""
     if envelope is not None:
         return _of_envelope(envelope, document, provenance=provenance)
     if not isinstance(bare, dict):
         raise EvidenceError("has a message signature that is no object")
     signature = _signature(any_base64(bare.get("signature"), "signature"))
-    identifies = bare.get("messageDigest")
-    stated = Stated(state=EvidenceState.GOOD)
-    if isinstance(identifies, dict) and identifies.get("digest") is not None:
-        digest = any_base64(identifies["digest"], "message digest").hex()
+    message_digest = bare.get("messageDigest")
+    checked = Stated(state=EvidenceState.GOOD)
+    if isinstance(message_digest, dict) and message_digest.get("digest") is not None:
+        digest = any_base64(message_digest["digest"], "message digest").hex()
         if digest != document.digest.removeprefix("sha256:"):
-            stated = Stated(state=EvidenceState.SOMETHING_ELSE, detail=f"it says that it is of {digest}")
-    return signature, signed, stated
+            checked = Stated(state=EvidenceState.SOMETHING_ELSE, detail=f"it says that it is of {digest}")
+    return signature, signed, checked
 
 
 def _of_envelope(envelope: Any, document: SignedDocument, *, provenance: bool) -> tuple[bytes, bytes, Stated]:
@@ -128,12 +129,12 @@ def _of_envelope(envelope: Any, document: SignedDocument, *, provenance: bool) -
     if not isinstance(signatures, list) or len(signatures) != 1 or not isinstance(signatures[0], dict):
         raise EvidenceError("has not exactly one signature in its envelope")
     signature = _signature(any_base64(signatures[0].get("sig"), "signature"))
-    stated = statement(payload, payload_type, document.digest, provenance=provenance)
-    return signature, pre_authentication(payload_type, payload), stated
+    checked = statement(payload, payload_type, document.digest, provenance=provenance)
+    return signature, pre_authentication(payload_type, payload), checked
 
 
 def pre_authentication(payload_type: str, payload: bytes) -> bytes:
-    """The bytes that an envelope's signature is over (DSSE, "PAE")."""
+    """Return the DSSE pre-authentication encoding, which is what an envelope's signature covers."""
     kind = payload_type.encode("utf-8", "surrogatepass")
     return b"DSSEv1 %d %b %d %b" % (len(kind), kind, len(payload), payload)
 
@@ -161,7 +162,7 @@ def _with_key_material(
 def _with_identity_material(
     seen: SeenSignature, data: bytes, signature: bytes, stated: Stated, bundle: dict[str, Any]
 ) -> SeenSignature:
-    """A bundle with a certificate; what is wrong with its form is told before anything is verified by it."""
+    """Attach a keyless bundle for later verification, unless it is malformed, unsupported or lacks a log proof."""
     if stated.state is EvidenceState.MALFORMED:
         return _malformed(seen, stated.detail)
     parts = bundle_parts(bundle)
@@ -180,7 +181,7 @@ def _with_identity_material(
 
 
 def _hint(text: Any) -> str:
-    """The fingerprint that a hint is; anything else names no key, and nothing rests on it."""
+    """Convert a key hint to a fingerprint. An invalid hint is ignored, since hints are not trusted."""
     try:
         digest = any_base64(text, "hint")
     except EvidenceError:

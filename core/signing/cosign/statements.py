@@ -1,7 +1,6 @@
-"""What a signature of cosign's signs, once it is known to be right: is it about the document that it lies beside?
+"""Checks that a cosign payload refers to the expected document.
 
-Two forms: the simple signing payload of the old layout, and the in-toto statement of the new one. Both are parsed from
-the very bytes that are verified.
+Supports legacy simple signing payloads and in-toto statements. Both are parsed from the exact bytes that are verified.
 """
 
 from __future__ import annotations
@@ -15,11 +14,10 @@ from lockwarden.core.signing.cosign.strict_json import EvidenceError, member, ob
 from lockwarden.core.values.signature_schemes import EvidenceState
 
 MAX_PAYLOAD: Final = 64 * 1024
-"""Bytes of what is signed."""
 IN_TOTO: Final = "application/vnd.in-toto+json"
 SIGNATURE_PREDICATE: Final = "https://sigstore.dev/cosign/sign/v1"
 PROVENANCE: Final = frozenset({"https://slsa.dev/provenance/v1", "https://slsa.dev/provenance/v0.2"})
-"""Statements about how something was built. Whose word that is, the certificate says; nothing else is proven."""
+"""SLSA provenance types. The certificate identifies the attester, but the build claims are not verified."""
 _STATEMENTS: Final = frozenset({"https://in-toto.io/Statement/v1", "https://in-toto.io/Statement/v0.1"})
 _SIMPLE_TYPE: Final = "cosign container image signature"
 _MOST_CLAIMS: Final = 16
@@ -27,16 +25,16 @@ _LONGEST_CLAIM: Final = 256
 
 
 class Stated(Struct, frozen=True, kw_only=True):
-    """What the signed bytes are worth as a statement, if the signature over them is right."""
+    """The state that a signature gets from its payload, provided that it verifies."""
 
     state: EvidenceState
     detail: str = ""
     claims: tuple[tuple[str, str], ...] = ()
-    """What the signer states beside, proven by nothing."""
+    """Additional unverified claims by the signer."""
 
 
 def simple_signing(payload: bytes, digest: str) -> Stated:
-    """Whether a simple signing payload is about the document with this digest (`sha256:` and 64 digits)."""
+    """Check that a simple signing payload refers to `digest` (`sha256:HEX`)."""
     try:
         return _simple_signing(read_object(_bounded(payload)), digest)
     except EvidenceError as error:
@@ -47,12 +45,12 @@ def _simple_signing(payload: dict[str, Any], digest: str) -> Stated:
     critical = object_in(payload, "critical")
     image = object_in(critical, "image")
     claims = tuple(_simple_claims(payload, critical))
-    named = member(image, "docker-manifest-digest")
-    if not isinstance(named, str):
+    signed_digest = member(image, "docker-manifest-digest")
+    if not isinstance(signed_digest, str):
         raise EvidenceError("names no digest")
     kind = member(critical, "type")
-    if named != digest:
-        return _else(f"it is of {_shown(named)}", claims)
+    if signed_digest != digest:
+        return _else(f"it is of {_shown(signed_digest)}", claims)
     if kind != _SIMPLE_TYPE:
         return _else(f"its type is {_shown(kind)} and not “{_SIMPLE_TYPE}”", claims)
     return Stated(state=EvidenceState.GOOD, claims=claims)
@@ -68,7 +66,7 @@ def _simple_claims(payload: dict[str, Any], critical: dict[str, Any]) -> list[tu
 
 
 def statement(payload: bytes, payload_type: str, digest: str, *, provenance: bool = False) -> Stated:
-    """Whether an in-toto statement is a signature over the document with this digest; `provenance` is one as well."""
+    """Check that an in-toto statement signs `digest`. With `provenance`, also accept SLSA provenance."""
     if payload_type != IN_TOTO:
         return _else(f"its payload is {_shown(payload_type)} and no in-toto statement")
     try:
@@ -90,18 +88,18 @@ def _statement(said: dict[str, Any], digest: str, predicates: frozenset[str]) ->
     attested = (("attests", predicate),) if predicate != SIGNATURE_PREDICATE else ()
     annotations = subject.get("annotations")
     claims = list(annotations.items()) if isinstance(annotations, dict) else []
-    told = tuple((name[:_LONGEST_CLAIM], _text(value)) for name, value in claims[:_MOST_CLAIMS])
-    return Stated(state=EvidenceState.GOOD, claims=(*attested, *told))
+    formatted = tuple((name[:_LONGEST_CLAIM], _text(value)) for name, value in claims[:_MOST_CLAIMS])
+    return Stated(state=EvidenceState.GOOD, claims=(*attested, *formatted))
 
 
 def subject_with(said: dict[str, Any], sha256: str) -> dict[str, Any] | None:
-    """The subject of a statement with this SHA-256, in lower-case digits; no other digest counts, nor does a name."""
+    """Find the subject with this lower-case SHA-256. Names and other digest algorithms are ignored."""
     subjects = said.get("subject")
     for subject in subjects if isinstance(subjects, list) else ():
-        named: dict[str, Any] = subject if isinstance(subject, dict) else {}
-        digests = named.get("digest")
+        fields: dict[str, Any] = subject if isinstance(subject, dict) else {}
+        digests = fields.get("digest")
         if isinstance(digests, dict) and digests.get("sha256") == sha256:
-            return named
+            return fields
     return None
 
 

@@ -1,8 +1,7 @@
-"""JSON in which evidence is written, read so that nobody else can read it otherwise.
+"""Strict JSON parsing for signed evidence.
 
-Where two readers could differ, the document is refused: names that come twice, text that is no UTF-8, numbers that are
-none, anything behind the end. `core/values/go_json.py` reads what the clients read, the way they do; this here is ours
-to judge.
+Input that parsers could interpret differently is rejected: duplicate keys, invalid UTF-8, NaN or Infinity, and trailing
+data. For documents that Terraform also reads, use `core/values/go_json.py`.
 """
 
 from __future__ import annotations
@@ -14,23 +13,22 @@ import re
 from typing import Any, Final, NoReturn
 
 MAX_DEPTH: Final = 32
-"""Objects and lists within each other."""
 MAX_VALUES: Final = 20_000
-"""Commas and opening brackets, roughly one a value."""
+"""Estimated by counting commas and opening brackets."""
 _STANDARD: Final = re.compile(r"[A-Za-z0-9+/]*={0,2}")
 
 
 class EvidenceError(ValueError):
-    """The evidence is malformed; the message is the end of a sentence that starts “it …”."""
+    """The evidence is malformed. The message has no subject, so callers prefix one, such as "the bundle"."""
 
 
 def read_object(data: bytes) -> dict[str, Any]:
-    """The one JSON object that the bytes are. Raises EvidenceError."""
+    """Parse exactly one JSON object. Raises EvidenceError."""
     try:
         text = data.decode("utf-8")
     except UnicodeDecodeError as error:
         raise EvidenceError("is not UTF-8") from error
-    if sum(text.count(each) for each in ",[{") > MAX_VALUES:
+    if sum(text.count(delimiter) for delimiter in ",[{") > MAX_VALUES:
         raise EvidenceError(f"has more than {MAX_VALUES} values")
     try:
         value = json.loads(text, object_pairs_hook=_once, parse_constant=_no_number)
@@ -60,23 +58,23 @@ def _no_number(name: str) -> NoReturn:
 def _check_depth(value: Any, depth: int = 1) -> None:
     if depth > MAX_DEPTH:
         raise EvidenceError("is JSON that is nested too deep")
-    for each in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
-        _check_depth(each, depth + 1)
+    for child in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
+        _check_depth(child, depth + 1)
 
 
 def member(holder: dict[str, Any], name: str) -> Any:
-    """A member of an object, its name written in whatever case, as Go reads it; None when there is none.
+    """Look up a key case-insensitively, as Go does. Returns None if it is missing.
 
-    Raises EvidenceError when two names differ in nothing but case.
+    Raises EvidenceError if more than one key matches.
     """
-    found = [value for written, value in holder.items() if written.lower() == name]
-    if len(found) > 1:
+    values = [value for key, value in holder.items() if key.lower() == name]
+    if len(values) > 1:
         raise EvidenceError(f"has “{name}” in two spellings")
-    return found[0] if found else None
+    return values[0] if values else None
 
 
 def object_in(holder: dict[str, Any], name: str) -> dict[str, Any]:
-    """A member that has to be an object. Raises EvidenceError."""
+    """Look up a required object. Raises EvidenceError."""
     value = member(holder, name)
     if not isinstance(value, dict):
         raise EvidenceError(f"has no object “{name}”")
@@ -84,7 +82,7 @@ def object_in(holder: dict[str, Any], name: str) -> dict[str, Any]:
 
 
 def standard_base64(text: Any, what: str) -> bytes:
-    """Bytes that are written in standard base64, padded. Raises EvidenceError."""
+    """Decode padded standard base64. Raises EvidenceError."""
     if isinstance(text, str) and _STANDARD.fullmatch(text):
         try:
             return base64.b64decode(text, validate=True)
@@ -94,14 +92,14 @@ def standard_base64(text: Any, what: str) -> bytes:
 
 
 def any_base64(text: Any, what: str) -> bytes:
-    """Bytes that are written in standard or URL-safe base64, with or without its padding. Raises EvidenceError.
+    """Decode standard or URL-safe base64 with optional padding, as protobuf JSON and DSSE allow.
 
-    That is what a bundle's format (the JSON form of protobuf) and DSSE allow.
+    Raises EvidenceError.
     """
     if isinstance(text, str) and text.isascii():
-        plain = text.translate({ord("-"): "+", ord("_"): "/"})
-        bare = plain.rstrip("=")
-        padded = bare + "=" * (-len(bare) % 4)
-        if _STANDARD.fullmatch(padded) and plain in {bare, padded}:
+        standard = text.translate({ord("-"): "+", ord("_"): "/"})
+        unpadded = standard.rstrip("=")
+        padded = unpadded + "=" * (-len(unpadded) % 4)
+        if _STANDARD.fullmatch(padded) and standard in {unpadded, padded}:
             return base64.b64decode(padded, validate=True)
     raise EvidenceError(f"has a {what} that is no base64")

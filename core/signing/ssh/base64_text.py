@@ -1,4 +1,4 @@
-"""Standard base64 with its padding, where one value has one spelling: no blanks, no unused bits."""
+"""Strict decoding of canonical base64: padded, without whitespace and with unused bits set to zero."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from lockwarden.core.signing.ssh.errors import MalformedError
 
 
 def decoded(text: str, what: str) -> bytes:
-    """The bytes; raises MalformedError, which calls the text `what`, for any other spelling of them."""
+    """Decode base64. Raises MalformedError, naming `subject`, unless the encoding is canonical."""
     try:
-        found = base64.b64decode(text.encode("ascii"), validate=True)
+        data = base64.b64decode(text.encode("ascii"), validate=True)
     except (UnicodeEncodeError, binascii.Error) as error:
         raise MalformedError(f"{what} is not base64") from error
-    if base64.b64encode(found).decode("ascii") != text:
+    if base64.b64encode(data).decode("ascii") != text:
         raise MalformedError(f"{what} is not base64 in its usual spelling")
-    return found
+    return data

@@ -1,4 +1,4 @@
-"""Why a signature, or a key, cannot be judged at all: it is broken, or of a kind that is not known here."""
+"""Errors for keys and signatures that cannot be verified."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from lockwarden.core.values.errors import InputError
 
 
 class MalformedError(InputError):
-    """The bytes are no signature, or no key, of the form that they claim to have."""
+    """A key or signature is not in the expected format."""
 
 
 class UnsupportedError(InputError):
-    """Well-formed as far as it goes, and of a kind that is not verified here; the message names it."""
+    """A key or signature uses an unsupported type or algorithm."""

@@ -1,6 +1,6 @@
-"""SSH public keys (RFC 4253, section 6.6; RFC 5656; RFC 8709; PROTOCOL.u2f of OpenSSH): which one it is, and its parts.
+"""Parses SSH public keys (RFC 4253, section 6.6; RFC 5656; RFC 8709; OpenSSH's PROTOCOL.u2f).
 
-The type in the key's own bytes decides what it is. A certificate is another type and is never taken for the key in it.
+The type encoded in the key blob is authoritative. A certificate is never treated as the key it contains.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ ECDSA_PREFIX: Final = "ecdsa-sha2-"
 SK_ED25519: Final = "sk-ssh-ed25519@openssh.com"
 SK_ECDSA: Final = "sk-ecdsa-sha2-nistp256@openssh.com"
 CURVES: Final = {"nistp256": 65, "nistp384": 97, "nistp521": 133}
-"""The length of an uncompressed point of each."""
+"""The length of an uncompressed point on each curve."""
 _ED25519_BYTES: Final = 32
 _UNCOMPRESSED: Final = 4
 _RSA_BITS: Final = range(2048, 16384 + 1)
@@ -31,40 +31,37 @@ _WHAT: Final = "the SSH key"
 
 
 class SshKey(Struct, frozen=True, kw_only=True):
-    """A public key of a kind that is verified here."""
+    """An RSA, ECDSA or Ed25519 public key. Only the fields of its type are set."""
 
     kind: str
-    """The type as its own bytes name it."""
+    """The key type encoded in the blob."""
     blob: bytes
-    """The key as SSH writes it."""
+    """The key in SSH wire format."""
     curve: str = ""
-    """Of ECDSA."""
     point: bytes = b""
-    """Of ECDSA, uncompressed; of Ed25519, the 32 bytes."""
+    """The uncompressed ECDSA point, or the 32-byte Ed25519 key."""
     exponent: int = 0
     modulus: int = 0
-    """Of RSA."""
     application: bytes = b""
-    """Of a key that lies in a security key: for what it was made."""
+    """The FIDO application string of a security key."""
 
     @property
     def fingerprint(self) -> str:
-        """As OpenSSH prints it: `SHA256:` and base64 without padding."""
+        """The fingerprint in OpenSSH format: `SHA256:` and unpadded base64."""
         return fingerprint_of(self.blob)
 
     @property
     def in_security_key(self) -> bool:
-        """Whether the key lies in a device of its own, which signs further fields."""
+        """Whether this is a FIDO key, whose signatures cover additional fields."""
         return self.kind in {SK_ED25519, SK_ECDSA}
 
 
 def fingerprint_of(blob: bytes) -> str:
-    """The fingerprint of a key in SSH's own form, whatever its type."""
     return f"SHA256:{base64.b64encode(hashlib.sha256(blob).digest()).decode().rstrip('=')}"
 
 
 def read_key(blob: bytes) -> SshKey:
-    """A public key from its bytes. Raises MalformedError, and UnsupportedError for types that are not verified here."""
+    """Parse a key in wire format. Raises MalformedError or UnsupportedError."""
     if len(blob) > _MAX_BLOB:
         raise MalformedError(f"{_WHAT} has more than {_MAX_BLOB} bytes")
     reader = WireReader(blob, _WHAT)
@@ -89,7 +86,7 @@ def read_key(blob: bytes) -> SshKey:
 
 
 def read_key_words(kind: str, text: str) -> SshKey:
-    """A public key as files ending in .pub have it: its type, and base64. Raises as `read_key`."""
+    """Parse the type and base64 fields of a `.pub` file. Raises MalformedError or UnsupportedError."""
     key = read_key(decoded(text, _WHAT))
     if key.kind != kind:
         raise MalformedError(f"{_WHAT} is called {kind} and is of the type {key.kind}")

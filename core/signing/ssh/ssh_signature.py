@@ -1,4 +1,4 @@
-"""SSH signatures over files (PROTOCOL.sshsig of OpenSSH): armor, fields, and the bytes that are signed."""
+"""Parses detached SSH signatures, as specified in OpenSSH's PROTOCOL.sshsig."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from lockwarden.core.signing.ssh.ssh_wire import WireReader, string
 from lockwarden.core.values.late_patterns import LatePattern
 
 NAMESPACE: Final = "approved-hashes@lockwarden"
-"""What our signatures are for: one over a Git commit, a file or a mail has another namespace and says nothing here."""
+"""Prevents a signature on a Git commit, file or email from being reused as a hash approval."""
 BEGIN: Final = "-----BEGIN SSH SIGNATURE-----"
 _ARMOR: Final = LatePattern(rf"{BEGIN}\n((?:[A-Za-z0-9+/=]{{1,100}}\n)+)-----END SSH SIGNATURE-----\n?")
 _MAGIC: Final = b"SSHSIG"
@@ -33,41 +33,41 @@ _WHAT: Final = "the SSH signature"
 
 
 class SshSignature(Struct, frozen=True, kw_only=True):
-    """A signature that is well formed. Whether it is good is told by `verification`."""
+    """A parsed signature that has not been verified. See the `verification` module."""
 
     key: SshKey
-    """The key that the signature itself names."""
+    """The public key embedded in the signature."""
     namespace: str
     hash_name: str
     algorithm: str
     raw: bytes = b""
-    """The signature of RSA or Ed25519."""
+    """The RSA or Ed25519 signature value."""
     numbers: tuple[int, int] | None = None
-    """That of ECDSA: r and s."""
+    """The ECDSA values r and s."""
     flags: int = 0
     counter: int = 0
-    """What a security key signs with it."""
+    """`flags` and `counter` are set only by security keys."""
 
     def signed(self, document: bytes) -> bytes:
-        """The bytes that the key signs of a document; a security key signs more, which is made of these."""
+        """Return the data that is signed for a document. A security key wraps it in additional fields."""
         digest = hashlib.new(self.hash_name, document).digest()
         fields = (self.namespace.encode("ascii"), b"", self.hash_name.encode("ascii"), digest)
         return _MAGIC + b"".join(map(string, fields))
 
 
 def read_ssh_signature(text: str) -> SshSignature:
-    """A signature from its armor. Raises MalformedError and UnsupportedError.
+    """Parse an armoured signature. Raises MalformedError or UnsupportedError.
 
-    One signature has one spelling: whatever follows it, a field in another length, or unused bits make it malformed.
+    Only the canonical encoding is accepted, without trailing data, padded fields or non-zero unused bits.
     """
-    found = _ARMOR.fullmatch(text.replace("\r\n", "\n"))
-    if found is None:
+    match = _ARMOR.fullmatch(text.replace("\r\n", "\n"))
+    if match is None:
         raise MalformedError(f"{_WHAT} has no whole armor", hint="keep the file as ssh-keygen wrote it")
-    return read_ssh_blob(decoded(found[1].replace("\n", ""), _WHAT))
+    return read_ssh_blob(decoded(match[1].replace("\n", ""), _WHAT))
 
 
 def read_ssh_blob(blob: bytes) -> SshSignature:
-    """The same from what is in the armor."""
+    """Parse a binary signature. Raises MalformedError or UnsupportedError."""
     reader = WireReader(blob, _WHAT)
     if reader.raw(len(_MAGIC)) != _MAGIC:
         raise MalformedError(f"{_WHAT} does not begin as one")
@@ -88,8 +88,8 @@ def _with_signature(key: SshKey, namespace: str, hash_name: str, reader: WireRea
     algorithm = reader.name()
     if key.kind == RSA and algorithm == RSA:
         raise UnsupportedError(f"{_WHAT} is made with SHA-1, which is not taken", hint="sign with a newer ssh-keygen")
-    known = _RSA_ALGORITHMS if key.kind == RSA else {key.kind}
-    if algorithm not in known:
+    allowed = _RSA_ALGORITHMS if key.kind == RSA else {key.kind}
+    if algorithm not in allowed:
         raise UnsupportedError(f"{_WHAT} is of the kind {algorithm} by a key of the type {key.kind}")
     raw, numbers, flags, counter = b"", None, 0, 0
     inner = reader.string()

@@ -1,59 +1,53 @@
-"""SSH's wire format (RFC 4251, section 5), read strictly: one value has one spelling, and nothing may follow it."""
+"""A strict reader for the SSH wire format (RFC 4251, section 5) that accepts only canonical encodings."""
 
 from __future__ import annotations
 
 from lockwarden.core.signing.ssh.errors import MalformedError
 
 _NUMBER = 4
-"""Bytes of a uint32."""
 _HIGH_BIT = 0x80
 
 
 class WireReader:
-    """Reads values one after another. Every method raises MalformedError where the bytes end or say it otherwise."""
+    """Reads consecutive values. Raises MalformedError, naming `subject`, for truncated or invalid data."""
 
     def __init__(self, data: bytes, what: str) -> None:
-        """`what` is read, as sentences call it."""
         self._data, self._at, self._what = data, 0, what
 
     def raw(self, length: int) -> bytes:
-        """The next bytes."""
         end = self._at + length
         if end > len(self._data):
             raise MalformedError(f"{self._what} ends in the middle of a value")
-        found, self._at = self._data[self._at : end], end
-        return found
+        data, self._at = self._data[self._at : end], end
+        return data
 
     def number(self) -> int:
-        """A uint32."""
         return int.from_bytes(self.raw(_NUMBER))
 
     def string(self) -> bytes:
-        """A uint32 and as many bytes."""
+        """Read a length-prefixed byte string."""
         return self.raw(self.number())
 
     def name(self) -> str:
-        """A string of visible ASCII characters, as names of algorithms are."""
-        found = self.string()
-        if not found or not found.isascii() or not found.decode("ascii").isprintable() or b" " in found:
+        """Read a string of visible ASCII characters, such as an algorithm name."""
+        data = self.string()
+        if not data or not data.isascii() or not data.decode("ascii").isprintable() or b" " in data:
             raise MalformedError(f"{self._what} has no name where one belongs")
-        return found.decode("ascii")
+        return data.decode("ascii")
 
     def positive(self) -> int:
-        """A number above zero of any length, in its shortest form."""
-        found = self.string()
-        if not found or found[0] & _HIGH_BIT or not any(found):
+        """Read a positive, minimally encoded multiprecision integer."""
+        data = self.string()
+        if not data or data[0] & _HIGH_BIT or not any(data):
             raise MalformedError(f"{self._what} has no positive number where one belongs")
-        if len(found) > 1 and not found[0] and not found[1] & _HIGH_BIT:
+        if len(data) > 1 and not data[0] and not data[1] & _HIGH_BIT:
             raise MalformedError(f"{self._what} has a number with needless zeros in front")
-        return int.from_bytes(found)
+        return int.from_bytes(data)
 
     def end(self) -> None:
-        """Nothing may be left."""
         if self._at != len(self._data):
             raise MalformedError(f"{self._what} goes on after its end")
 
 
 def string(value: bytes) -> bytes:
-    """A string as it is written."""
     return len(value).to_bytes(_NUMBER) + value

@@ -1,4 +1,4 @@
-"""Whether a signature is good under a key: the arithmetic, by `cryptography`, which is loaded only when it is used."""
+"""Verifies SSH and minisign signatures with `cryptography`, which is imported lazily."""
 
 from __future__ import annotations
 
@@ -10,18 +10,17 @@ from lockwarden.core.signing.ssh.ssh_keys import ED25519, RSA, SK_ED25519, SshKe
 from lockwarden.core.signing.ssh.ssh_signature import SshSignature
 
 _TOUCHED: Final = 1
-"""The flag of a security key's signature that says that a person was there."""
 
 
 def touched(signature: SshSignature) -> bool:
-    """Whether a person touched the security key that made it; True for a key that is not in such a device."""
+    """Check that the user touched the security key. Always true for other key types."""
     return not signature.key.in_security_key or bool(signature.flags & _TOUCHED)
 
 
 def is_good_ssh(signature: SshSignature, document: bytes) -> bool:
-    """Whether the key that the signature names made it over this document, for its own namespace.
+    """Verify a signature with its embedded key and namespace.
 
-    It says nothing of whose key that is, of the namespace, nor of a touch.
+    The caller must still check the key's owner, the namespace and user presence.
     """
     from cryptography.exceptions import InvalidSignature
 
@@ -31,13 +30,13 @@ def is_good_ssh(signature: SshSignature, document: bytes) -> bool:
         signed = _digest(signature.key.application) + fields + _digest(signed)
     try:
         _verify(signature, signed)
-    except (InvalidSignature, ValueError):  # a point that is not on its curve, an exponent that none can be
+    except (InvalidSignature, ValueError):  # ValueError: invalid curve point or RSA exponent
         return False
     return True
 
 
 def is_good_minisign(signature: MinisignSignature, document: bytes, key: MinisignKey) -> bool:
-    """Whether a key made the signature over this document, and over the trusted comment where there is one."""
+    """Verify the signatures on the document and, if present, the trusted comment."""
     if not _is_good_ed25519(key.point, signature.raw, signature.signed(document)):
         return False
     return signature.comment is None or _is_good_ed25519(
@@ -46,7 +45,7 @@ def is_good_minisign(signature: MinisignSignature, document: bytes, key: Minisig
 
 
 def _verify(signature: SshSignature, signed: bytes) -> None:
-    """Raises InvalidSignature, and ValueError for a key that is none."""
+    """Raise InvalidSignature for a bad signature, or ValueError for an invalid key."""
     key = signature.key
     if key.kind in {ED25519, SK_ED25519}:
         from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
@@ -72,7 +71,7 @@ def _verify_ecdsa(key: SshKey, signature: SshSignature, signed: bytes) -> None:
     from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
     from cryptography.hazmat.primitives.hashes import SHA256, SHA384, SHA512
 
-    assert signature.numbers is not None  # noqa: S101 - every ECDSA signature was read with them
+    assert signature.numbers is not None  # noqa: S101 - always set for ECDSA signatures
     curve, algorithm = {
         "nistp256": (ec.SECP256R1(), SHA256()),
         "nistp384": (ec.SECP384R1(), SHA384()),
