@@ -13,7 +13,7 @@ from lockwarden.core.values.errors import ArchiveError
 
 _MAX_STREAMS: Final = 200_000
 """Maximum streams per file. Block-based compressors write one stream every few tens of kilobytes."""
-_HINT: Final = "ask who made it"
+_HINT: Final = "report this to the package's publisher"
 
 
 class Compression(StrEnum):
@@ -51,7 +51,7 @@ _STREAMS: Final[Mapping[Compression, Callable[[], CompressedStream]]] = {
 
 
 def decompressed(
-    chunks: Iterable[bytes], compression: Compression, budget: UnpackBudget, *, what: str = "it"
+    chunks: Iterable[bytes], compression: Compression, budget: UnpackBudget, *, what: str = "the archive"
 ) -> Iterator[bytes]:
     """Yield the content of concatenated streams. The caller must charge the output to the budget.
 
@@ -76,10 +76,8 @@ def decompressed(
                 yield from stream.decompress(data)
             except DamagedStreamError as error:
                 raise ArchiveError(
-                    f"{what} is {compression} data that is damaged", code=ArchiveFault.WRONG_DATA, hint=_HINT
+                    f"{what} contains corrupt {compression} data", code=ArchiveFault.WRONG_DATA, hint=_HINT
                 ) from error
             data = stream.behind
     if not stream.ended:
-        raise ArchiveError(
-            f"{what} is {compression} data that ends too early", code=ArchiveFault.WRONG_DATA, hint=_HINT
-        )
+        raise ArchiveError(f"{what} contains truncated {compression} data", code=ArchiveFault.WRONG_DATA, hint=_HINT)

@@ -52,10 +52,13 @@ class UnpackBudget:
         """Count decompressed bytes. Raises MemberError over a limit and ReadingStoppedError if cancelled."""
         self.produced += produced
         if self.produced > self.max_size:
-            raise MemberError(OddityCode.TOO_LARGE, f"it unpacks to more than the limit of {self.max_size // _MIB} MiB")
+            raise MemberError(
+                OddityCode.TOO_LARGE, f"the archive exceeds the unpacked size limit of {self.max_size // _MIB} MiB"
+            )
         if self.produced > self.ratio_floor and self.produced > self.max_ratio * self.consumed:
             raise MemberError(
-                OddityCode.RATIO, f"it unpacks to more than {self.max_ratio} times its size, as only a zip bomb does"
+                OddityCode.RATIO,
+                f"the archive unpacks to more than {self.max_ratio} times its size and may be a zip bomb",
             )
         if self.stop():
             raise ReadingStoppedError
@@ -77,7 +80,9 @@ def content_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) 
     member = placed.member
     if member.names_a_folder:
         if member.size:
-            raise MemberError(OddityCode.FOLDER_WITH_CONTENT, f"the folder “{shown(member.name)}” has content")
+            raise MemberError(
+                OddityCode.FOLDER_WITH_CONTENT, f"directory entry “{shown(member.name)}” contains file data"
+            )
         return
     crc = 0
     size = 0
@@ -90,7 +95,7 @@ def content_of(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) 
         crc = isal_zlib.crc32(chunk, crc)
         yield chunk
     if size != member.size:
-        raise MemberError(OddityCode.WRONG_SIZE, f"“{shown(member.name)}” does not have the size that is listed")
+        raise MemberError(OddityCode.WRONG_SIZE, f"“{shown(member.name)}” does not match its declared size")
     _check_crc(file, placed, crc, log)
 
 
@@ -124,11 +129,11 @@ def _inflated(file: int, placed: Placed, budget: UnpackBudget, log: OddityLog) -
         elif ended:
             raise _wrong_data(placed.member)
     if decompressor.unused_data or next(source, b""):
-        log.note(OddityCode.UNUSED_DATA, f"bytes follow the compressed data of “{shown(placed.member.name)}”")
+        log.note(OddityCode.UNUSED_DATA, f"unexpected bytes after the compressed data of “{shown(placed.member.name)}”")
 
 
 def _wrong_data(member: ArchiveMember) -> MemberError:
-    return MemberError(OddityCode.WRONG_DATA, f"the compressed data of “{shown(member.name)}” is damaged")
+    return MemberError(OddityCode.WRONG_DATA, f"the compressed data of “{shown(member.name)}” is corrupt")
 
 
 def _check_crc(file: int, placed: Placed, crc: int, log: OddityLog) -> None:
@@ -136,8 +141,8 @@ def _check_crc(file: int, placed: Placed, crc: int, log: OddityLog) -> None:
     member = placed.member
     if member.has_descriptor:
         if descriptor_crc(file, placed.data_end) != member.crc or crc != member.crc:
-            raise MemberError(OddityCode.CHECKSUM, f"the checksum of “{shown(member.name)}” is wrong")
+            raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{shown(member.name)}”")
     elif member.crc == 0 and crc != 0:
         log.note(OddityCode.MISSING_CHECKSUM, f"“{shown(member.name)}” has no checksum")
     elif crc != member.crc:
-        raise MemberError(OddityCode.CHECKSUM, f"the checksum of “{shown(member.name)}” is wrong")
+        raise MemberError(OddityCode.CHECKSUM, f"CRC checksum mismatch for “{shown(member.name)}”")

@@ -90,7 +90,7 @@ def read_directory(file: int, end: EndRecord) -> tuple[ArchiveMember, ...]:
     members = tuple(_entries(data, end.members))
     if len(members) != end.members:
         raise ArchiveError(
-            f"its end record announces {end.members} members, its central directory has {len(members)}",
+            f"the zip end record declares {end.members} entries, but the central directory has {len(members)}",
             code=ArchiveFault.DIRECTORY_COUNT,
         )
     return members
@@ -102,11 +102,13 @@ def _entries(data: bytes, announced: int) -> Iterator[ArchiveMember]:
         if offset == len(data):
             return
         if len(data) - offset < _CENTRAL_FORM.size or data[offset : offset + 4] != _CENTRAL:
-            raise ArchiveError("its central directory is damaged", code=ArchiveFault.DIRECTORY_DAMAGED)
+            raise ArchiveError("the zip central directory is corrupt", code=ArchiveFault.DIRECTORY_DAMAGED)
         member, offset = _entry(data, offset)
         yield member
     if offset != len(data):
-        raise ArchiveError("its central directory holds more than its members", code=ArchiveFault.DIRECTORY_COUNT)
+        raise ArchiveError(
+            "the zip central directory has extra data after its last entry", code=ArchiveFault.DIRECTORY_COUNT
+        )
 
 
 def _entry(data: bytes, at: int) -> tuple[ArchiveMember, int]:
@@ -117,7 +119,7 @@ def _entry(data: bytes, at: int) -> tuple[ArchiveMember, int]:
     extra_start = name_start + name_length
     end = extra_start + extra_length + comment_length
     if end > len(data):
-        raise ArchiveError("its central directory is cut off", code=ArchiveFault.DIRECTORY_DAMAGED)
+        raise ArchiveError("the zip central directory is truncated", code=ArchiveFault.DIRECTORY_DAMAGED)
     name = data[name_start:extra_start]
     size, compressed, offset = zip64_values(
         data[extra_start : extra_start + extra_length], (size, compressed, offset), name

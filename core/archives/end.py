@@ -52,25 +52,23 @@ def read_end_record(file: int, size: int, log: OddityLog) -> EndRecord:
     position = tail_start + record_offset
     comment_end = position + _END_FORM.size + comment_length
     if comment_end > size:
-        raise ArchiveError(
-            "the comment of its end record goes on past the end of the file", code=ArchiveFault.END_RECORD
-        )
+        raise ArchiveError("the zip comment extends past the end of the file", code=ArchiveFault.END_RECORD)
     if disk not in _NO_DISK or start_disk not in _NO_DISK:
-        raise ArchiveError("it is a part of an archive in several files", code=ArchiveFault.SEVERAL_DISKS)
+        raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     declared = (disk_members, members, directory_size, offset)
     position, (disk_members, members, directory_size, offset) = _zip64(file, position, declared)
     if disk_members != members:
-        raise ArchiveError("it is a part of an archive in several files", code=ArchiveFault.SEVERAL_DISKS)
+        raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     start = position - directory_size
     if start < offset or start < 0:
         raise ArchiveError(
-            "its central directory is not where the end record says", code=ArchiveFault.DIRECTORY_MISPLACED
+            "the zip central directory is not at its declared offset", code=ArchiveFault.DIRECTORY_MISPLACED
         )
     if start > offset:
         start = _shifted(file, start, offset, log)
     _note_other_end_records(tail, record_offset, max(0, start + directory_size - tail_start), log)
     if comment_end < size:
-        log.note(OddityCode.TRAILING_BYTES, f"{size - comment_end} bytes follow the end of the archive")
+        log.note(OddityCode.TRAILING_BYTES, f"{size - comment_end} unexpected bytes after the end of the archive")
     return EndRecord(directory_start=start, directory_size=directory_size, members=members)
 
 
@@ -82,19 +80,21 @@ def _zip64(file: int, position: int, declared: tuple[int, int, int, int]) -> tup
         return position, declared
     disk, record_offset, disks = _LOCATOR64_FORM.unpack(locator)
     if disk != 0 or disks != 1:
-        raise ArchiveError("it is a part of an archive in several files", code=ArchiveFault.SEVERAL_DISKS)
+        raise ArchiveError("multi-part zip archives are not supported", code=ArchiveFault.SEVERAL_DISKS)
     record = os.pread(file, _END64_FORM.size, record_offset) if record_offset < locator_offset else b""
     if len(record) != _END64_FORM.size or record[:4] != _END64:
-        raise ArchiveError("its Zip64 end record is missing", code=ArchiveFault.END_RECORD)
+        raise ArchiveError("the Zip64 end record is missing", code=ArchiveFault.END_RECORD)
     length, _, _, _, _, *numbers = _END64_FORM.unpack(record)
     if record_offset + 12 + length != locator_offset:
-        raise ArchiveError("its Zip64 end record has a wrong length", code=ArchiveFault.END_RECORD)
+        raise ArchiveError("the Zip64 end record has an invalid length", code=ArchiveFault.END_RECORD)
     for short, long, sentinel in zip(declared, numbers, (0xFFFF, 0xFFFF, 0xFFFFFFFF, 0xFFFFFFFF), strict=True):
         if short not in (long, sentinel):
-            raise ArchiveError("its two end records contradict each other", code=ArchiveFault.END_RECORD)
+            raise ArchiveError("the zip and Zip64 end records contradict each other", code=ArchiveFault.END_RECORD)
     _, count, length, start = declared
     if length == 0xFFFFFFFF and count != 0xFFFF and start != 0xFFFFFFFF:
-        raise ArchiveError("the clients cannot read its Zip64 end record", code=ArchiveFault.END_RECORD)
+        raise ArchiveError(
+            "Terraform and OpenTofu cannot read the archive's Zip64 end record", code=ArchiveFault.END_RECORD
+        )
     disk_members, members, directory_size, offset = numbers
     return record_offset, (disk_members, members, directory_size, offset)
 
@@ -104,11 +104,11 @@ def _shifted(file: int, start: int, offset: int, log: OddityLog) -> int:
     if os.pread(file, 4, offset) == _CENTRAL:
         log.note(
             OddityCode.UNLISTED_BYTES,
-            f"{start - offset} bytes that belong to nothing lie before the end record",
+            f"{start - offset} unexpected bytes before the zip end record",
             fatal=True,
         )
         return offset
-    log.note(OddityCode.JUNK_PREFIX, f"{start - offset} bytes lie before the archive begins", fatal=True)
+    log.note(OddityCode.JUNK_PREFIX, f"{start - offset} unexpected bytes before the start of the archive", fatal=True)
     return start
 
 
@@ -121,7 +121,7 @@ def _note_other_end_records(tail: bytes, chosen: int, directory_end: int, log: O
         if offset != chosen and (offset >= directory_end or offset + _END_FORM.size + comment_length == len(tail)):
             log.note(
                 OddityCode.SEVERAL_END_RECORDS,
-                "it has two end records, so programs can disagree about what is in it",
+                "the archive has more than one end record, so zip tools may see different contents",
                 fatal=True,
             )
         offset = tail.find(_END, offset + 1)
@@ -131,18 +131,18 @@ def _no_archive(head: bytes, size: int) -> ArchiveError:
     """Build an error that identifies the file's type from its first bytes."""
     if size == 0:
         return ArchiveError(
-            "the file is empty", code=ArchiveFault.EMPTY_FILE, hint="the download was probably cut off; fetch it again"
+            "the file is empty", code=ArchiveFault.EMPTY_FILE, hint="retry the download, which was probably interrupted"
         )
     if head.startswith(_LOCAL):
         return ArchiveError(
-            "the archive is cut off: it has no end record", code=ArchiveFault.CUT_OFF, hint="fetch it again"
+            "the archive is truncated: its end record is missing", code=ArchiveFault.CUT_OFF, hint="retry the download"
         )
     start = head.lstrip(b"\xef\xbb\xbf \t\r\n")[:64].lower()
     if start.startswith((b"<!doctype html", b"<html", b"<head", b"<body", b"<!--")):
         return ArchiveError(
             "the file is an HTML page, not a zip archive",
             code=ArchiveFault.HTML,
-            hint="a proxy, a login page or an error page probably answered in the server's place",
+            hint="check whether a proxy or the server returned a login or error page",
         )
     if start.startswith((b"<?xml", b"{", b"[")):
         return ArchiveError("the file is a text document, not a zip archive", code=ArchiveFault.NOT_ZIP)

@@ -36,7 +36,7 @@ def h1_after_extraction(members: Iterable[tuple[ArchiveMember, bytes]], log: Odd
         else:
             files[path] = digest
     if not files and not directories:
-        log.note(OddityCode.EMPTY_ARCHIVE, "it is empty, and the clients refuse to unpack an empty archive")
+        log.note(OddityCode.EMPTY_ARCHIVE, "the archive is empty, so Terraform and OpenTofu will not unpack it")
         return None
     if _conflict(files, directories, log):
         return None
@@ -50,7 +50,7 @@ def _can_be_made(member: ArchiveMember, path: bytes, log: OddityLog) -> bool:
         log.note(OddityCode.TOO_LONG_NAME, f"“{shown(member.name)}” is too long for a file name")
         return False
     if not path and not member.is_folder:
-        log.note(OddityCode.UNNAMED_FILE, f"a file called “{shown(member.name)}” cannot be unpacked")
+        log.note(OddityCode.UNNAMED_FILE, f"cannot unpack a file named “{shown(member.name)}”")
         return False
     return True
 
@@ -62,6 +62,6 @@ def _conflict(files: dict[bytes, bytes], folders: set[bytes], log: OddityLog) ->
         prefix = path + b"/"
         index = bisect_left(paths, prefix)
         if path in folders or (index < len(paths) and paths[index].startswith(prefix)):
-            log.note(OddityCode.CONFLICTING_NAMES, f"“{shown(path)}” is a file and a folder")
+            log.note(OddityCode.CONFLICTING_NAMES, f"“{shown(path)}” is both a file and a directory")
             return True
     return False

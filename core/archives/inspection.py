@@ -36,7 +36,7 @@ def inspect_archive(
     try:
         file = open_to_read(path, follow=True)
     except OSError as error:
-        raise ArchiveError(f"the file cannot be read: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
+        raise ArchiveError(f"cannot read the file: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
     try:
         return inspect_open_archive(file, limits=limits, stop=stop)
     finally:
@@ -50,15 +50,13 @@ def inspect_open_archive(
     effective_limits = limits or ArchiveLimits()
     status = os.fstat(file)
     if not stat.S_ISREG(status.st_mode):
-        raise ArchiveError("it is not a regular file", code=ArchiveFault.NOT_A_FILE)
+        raise ArchiveError("not a regular file", code=ArchiveFault.NOT_A_FILE)
     try:
         return _inspect(file, status.st_size, effective_limits, stop)
     except OSError as error:
-        raise ArchiveError(f"the file cannot be read: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
+        raise ArchiveError(f"cannot read the file: {error.strerror}", code=ArchiveFault.UNREADABLE) from error
     except ReadingStoppedError as error:
-        raise ArchiveError(
-            "it was not hashed to its end, because that was called off", code=ArchiveFault.STOPPED
-        ) from error
+        raise ArchiveError("hashing was cancelled", code=ArchiveFault.STOPPED) from error
 
 
 def _inspect(file: int, size: int, bounds: ArchiveLimits, stop: Callable[[], bool]) -> ArchiveFacts:

@@ -88,7 +88,7 @@ def _compare(member: ArchiveMember, local: ArchiveMember, log: OddityLog) -> Non
     if local.name != member.name:
         log.note(
             OddityCode.LOCAL_HEADER,
-            f"“{shown(member.name)}” is called “{shown(local.name)}” in its local header",
+            f"“{shown(member.name)}” is named “{shown(local.name)}” in its local header",
             fatal=True,
         )
     pairs = [
@@ -107,7 +107,7 @@ def _compare(member: ArchiveMember, local: ArchiveMember, log: OddityLog) -> Non
         if central_value != local_value:
             log.note(
                 OddityCode.LOCAL_HEADER,
-                f"“{shown(member.name)}” has another {field} in its local header than in the central directory",
+                f"the {field} of “{shown(member.name)}” differs between its local header and the central directory",
                 fatal=True,
             )
 
@@ -121,7 +121,7 @@ def _check_ranges(file: int, placed: Iterable[Placed], directory_start: int, log
         offset = max(offset, location.data_end)
         previous = location.member
     if offset > directory_start:
-        log.note(OddityCode.OVERLAP, "a member's data runs into the central directory", fatal=True)
+        log.note(OddityCode.OVERLAP, "an entry's data overlaps the zip central directory", fatal=True)
     else:
         _check_gap(file, offset, directory_start, previous, None, log)
 
@@ -131,11 +131,11 @@ def _check_gap(
 ) -> None:
     gap = start - reached
     if gap < 0 and after is not None:
-        log.note(OddityCode.OVERLAP, f"the data of “{shown(after.name)}” overlaps another member's", fatal=True)
+        log.note(OddityCode.OVERLAP, f"the data of “{shown(after.name)}” overlaps another entry", fatal=True)
     elif gap > 0 and before is None:
-        log.note(OddityCode.JUNK_PREFIX, f"{gap} bytes lie before the archive's first member", fatal=True)
+        log.note(OddityCode.JUNK_PREFIX, f"{gap} unexpected bytes before the first entry in the archive", fatal=True)
     elif gap > 0 and before is not None and gap not in _descriptor_lengths(file, reached, before):
-        log.note(OddityCode.UNLISTED_BYTES, f"{gap} bytes after “{shown(before.name)}” belong to nothing")
+        log.note(OddityCode.UNLISTED_BYTES, f"{gap} unexpected bytes after “{shown(before.name)}”")
 
 
 def _descriptor_lengths(file: int, at: int, member: ArchiveMember) -> tuple[int, ...]:

@@ -34,28 +34,35 @@ def note_names(members: Iterable[ArchiveMember], log: OddityLog) -> None:
         _note_name(member, log)
         _note_kind(member, log)
         if member.name in seen:
-            log.note(OddityCode.DUPLICATE_NAME, f"“{shown(member.name)}” is in it more than once")
+            log.note(OddityCode.DUPLICATE_NAME, f"“{shown(member.name)}” appears more than once in the archive")
         seen.add(member.name)
         other = folded.setdefault(member.name.lower(), member.name)
         if other != member.name:
             log.note(
                 OddityCode.CASE_COLLISION,
-                f"“{shown(other)}” and “{shown(member.name)}” are one file where case does not count",
+                f"“{shown(other)}” and “{shown(member.name)}” collide on case-insensitive file systems",
             )
 
 
 def _note_name(member: ArchiveMember, log: OddityLog) -> None:
     name = member.name
     if climbs(name):
-        log.note(OddityCode.CLIMBING_NAME, f"“{shown(name)}” climbs out of its folder")
+        log.note(OddityCode.CLIMBING_NAME, f"path traversal: “{shown(name)}” contains `..`")
     if name.startswith((b"/", b"\\")) or _DRIVE.match(name):
-        log.note(OddityCode.ABSOLUTE_NAME, f"“{shown(name)}” is an absolute name")
+        log.note(OddityCode.ABSOLUTE_NAME, f"“{shown(name)}” is an absolute path")
     if b"\\" in name:
-        log.note(OddityCode.BACKSLASH_NAME, f"“{shown(name)}” has a backslash, a separator on Windows only")
+        log.note(
+            OddityCode.BACKSLASH_NAME,
+            f"“{shown(name)}” contains a backslash, which is a path separator only on Windows",
+        )
     if b"\0" in name:
-        log.note(OddityCode.NUL_IN_NAME, f"“{shown(name)}” has a NUL byte, where many programs end the name")
+        log.note(OddityCode.NUL_IN_NAME, f"“{shown(name)}” contains a NUL byte, so many tools will truncate the name")
     if b"\n" in name:
-        log.note(OddityCode.LINE_FEED_IN_NAME, f"“{shown(name)}” has a line feed, which no h1 can list", fatal=True)
+        log.note(
+            OddityCode.LINE_FEED_IN_NAME,
+            f"“{shown(name)}” contains a newline, so no h1 hash can be computed",
+            fatal=True,
+        )
 
 
 def _note_kind(member: ArchiveMember, log: OddityLog) -> None:
@@ -63,14 +70,16 @@ def _note_kind(member: ArchiveMember, log: OddityLog) -> None:
     if member.encrypted:
         log.note(OddityCode.ENCRYPTED, f"“{name}” is encrypted", fatal=True)
     if member.method not in (STORED, DEFLATED) and not member.names_a_folder:
-        log.note(OddityCode.UNKNOWN_METHOD, f"“{name}” is compressed by the unknown method {member.method}", fatal=True)
+        log.note(OddityCode.UNKNOWN_METHOD, f"“{name}” uses unsupported compression method {member.method}", fatal=True)
     if member.is_folder and member.size and not member.names_a_folder:
-        log.note(OddityCode.FOLDER_WITH_CONTENT, f"“{name}” is a folder by its mode, but it has content")
+        log.note(OddityCode.FOLDER_WITH_CONTENT, f"“{name}” is marked as a directory but contains file data")
     mode = member.unix_mode
     if mode is None:
         return
     if stat.S_ISLNK(mode):
-        log.note(OddityCode.LINK, f"“{name}” is a symbolic link, unpacked as a file with the link's text")
+        log.note(
+            OddityCode.LINK, f"“{name}” is a symlink and will be unpacked as a regular file containing the target path"
+        )
     elif stat.S_IFMT(mode) not in (0, stat.S_IFREG, stat.S_IFDIR):
         log.note(OddityCode.SPECIAL_FILE, f"“{name}” is a device, a pipe or a socket")
     if mode & _SPECIAL_BITS:
@@ -92,9 +101,13 @@ def root_executables(members: Iterable[ArchiveMember]) -> tuple[str, ...]:
 def note_executables(executables: tuple[str, ...], log: OddityLog) -> None:
     """Log an anomaly unless there is exactly one executable."""
     if not executables:
-        log.note(OddityCode.NO_EXECUTABLE, f"no file at its root is called {PROVIDER_PREFIX}…, so nothing can start")
+        log.note(
+            OddityCode.NO_EXECUTABLE,
+            f"the package has no top-level {PROVIDER_PREFIX}* file, so the provider cannot start",
+        )
     elif len(executables) > 1:
         log.note(
             OddityCode.SEVERAL_EXECUTABLES,
-            f"{len(executables)} files at its root are called like a provider, and the clients take the first",
+            f"the package has {len(executables)} top-level {PROVIDER_PREFIX}* files. Terraform and OpenTofu "
+            "run the first",
         )

@@ -27,8 +27,8 @@ def open_archive(file: int, size: int, limits: ArchiveLimits, log: OddityLog) ->
     if end.members > limits.members or end.directory_size > limits.directory_size:
         log.note(
             OddityCode.TOO_MANY_MEMBERS,
-            f"its directory of {end.members} members and {end.directory_size} bytes is over the limits"
-            f" of {limits.members} members and {limits.directory_size} bytes",
+            f"the zip central directory ({end.members} entries, {end.directory_size} bytes) exceeds the "
+            f"limit of {limits.members} entries or {limits.directory_size} bytes",
             fatal=True,
         )
         return OpenedArchive(announced=end.members, members=(), placed=())
@@ -37,6 +37,6 @@ def open_archive(file: int, size: int, limits: ArchiveLimits, log: OddityLog) ->
     if sum(member.size for member in members) > limits.unpacked_size:
         # Fail before decompressing if the declared sizes already exceed the limit.
         limit = limits.unpacked_size // (1024 * 1024)
-        log.note(OddityCode.TOO_LARGE, f"it unpacks to more than the limit of {limit} MiB", fatal=True)
+        log.note(OddityCode.TOO_LARGE, f"the archive exceeds the unpacked size limit of {limit} MiB", fatal=True)
     locations: tuple[Placed, ...] = () if log.fatal else place(file, members, end, log)
     return OpenedArchive(announced=end.members, members=members, placed=() if log.fatal else locations)

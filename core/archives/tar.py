@@ -25,7 +25,7 @@ _MAX_EXTENSION: Final = 1024 * 1024
 _MAX_NAME: Final = 4096
 _PIECE: Final = 1024 * 1024
 _REGULAR: Final = frozenset({b"0", b"\0", b"7"})
-_HINT: Final = "ask who made it"
+_HINT: Final = "report this to the package's publisher"
 
 
 class MemberKind(StrEnum):
@@ -104,7 +104,7 @@ def members_of(source: TarSource) -> Iterator[tuple[TarEntry, Iterator[bytes]]]:
                 pass  # skip unread content
             extension = _Extension()
     if extension != _Extension():
-        raise _broken("it ends after a header that belongs to another entry")
+        raise _broken("an extended header is not followed by an entry")
 
 
 def _header(source: TarSource) -> bytes | None:
@@ -113,11 +113,11 @@ def _header(source: TarSource) -> bytes | None:
     if not block or not block.strip(b"\0"):
         return None
     if len(block) < _BLOCK:
-        raise _broken("it is cut off in a header")
+        raise _broken("truncated header")
     checksum = _number(block[148:156])
     blanked = block[:148] + b" " * 8 + block[156:]
     if checksum != sum(blanked) and checksum != sum(byte - 256 if byte > 127 else byte for byte in blanked):
-        raise _broken("the checksum of a header is wrong")
+        raise _broken("header checksum mismatch")
     return block
 
 
@@ -126,14 +126,14 @@ def _entry(header: bytes, extension: _Extension) -> TarEntry:
     type_flag = header[156:157]
     target = _text(header[157:257]) if extension.target is None else extension.target
     if max(len(name), len(target)) > _MAX_NAME:
-        raise _broken(f"a name in it is longer than {_MAX_NAME} bytes")
+        raise _broken(f"a name is longer than {_MAX_NAME} bytes")
     mode = _number(header[100:108])
     if type_flag in _KINDS:
         # Links and directories have no content, regardless of the declared size.
         return TarEntry(name=name, kind=_KINDS[type_flag], target=target, mode=mode)
     if type_flag not in _REGULAR:
         raise ArchiveError(
-            f"“{shown(name)}” is neither a file nor a folder nor a link", code=ArchiveFault.SPECIAL_FILE, hint=_HINT
+            f"“{shown(name)}” is not a regular file, directory or link", code=ArchiveFault.SPECIAL_FILE, hint=_HINT
         )
     is_directory = type_flag == b"\0" and name.endswith(b"/")
     return TarEntry(name=name, kind=MemberKind.FOLDER if is_directory else MemberKind.FILE, mode=mode)
@@ -144,7 +144,7 @@ def _content(source: TarSource, size: int, name: bytes) -> Iterator[bytes]:
     while remaining:
         chunk = source.read(min(remaining, _PIECE))
         if not chunk:
-            raise _broken(f"it is cut off in “{shown(name)}”")
+            raise _broken(f"“{shown(name)}” is truncated")
         yield chunk
         remaining -= len(chunk)
     _skip_padding(source, size)
@@ -152,10 +152,10 @@ def _content(source: TarSource, size: int, name: bytes) -> Iterator[bytes]:
 
 def _extension(source: TarSource, size: int) -> bytes:
     if size > _MAX_EXTENSION:
-        raise _broken(f"it has a header of {size} bytes; the limit is {_MAX_EXTENSION}")
+        raise _broken(f"a header of {size} bytes exceeds the limit of {_MAX_EXTENSION}")
     data = source.read(size)
     if len(data) < size:
-        raise _broken("it is cut off in a header")
+        raise _broken("truncated header")
     _skip_padding(source, size)
     return data
 
@@ -163,7 +163,7 @@ def _extension(source: TarSource, size: int) -> bytes:
 def _skip_padding(source: TarSource, size: int) -> None:
     padding = -size % _BLOCK
     if len(source.read(padding)) < padding:
-        raise _broken("it is cut off after the content of a file")
+        raise _broken("truncated padding after an entry")
 
 
 def _name(header: bytes) -> bytes:
@@ -180,11 +180,11 @@ def _number(field: bytes) -> int:
     """Parse an octal number, or the binary encoding that GNU tar uses for large numbers."""
     if field[0] & 0x80:
         if field[0] & 0x40:
-            raise _broken("a header holds a negative number")
+            raise _broken("negative number in a header")
         return int.from_bytes(bytes([field[0] & 0x3F]) + field[1:], "big")
     digits = field.strip(b" \0")
     if digits.strip(b"01234567"):
-        raise _broken("a header holds a number that is none")
+        raise _broken("invalid number in a header")
     return int(digits or b"0", 8)
 
 
@@ -194,12 +194,12 @@ def _records(data: bytes) -> Iterator[tuple[bytes, bytes]]:
     while offset < len(data):
         length_text, space, _ = data[offset : offset + 20].partition(b" ")
         if not space or not length_text.isdigit():
-            raise _broken("a pax header cannot be read")
+            raise _broken("malformed pax header")
         end = offset + int(length_text)
         record = data[offset + len(length_text) + 1 : end]
         name, equals, value = record[:-1].partition(b"=")
         if end > len(data) or not record.endswith(b"\n") or not equals or not name:
-            raise _broken("a pax header cannot be read")
+            raise _broken("malformed pax header")
         yield name, value
         offset = end
 
@@ -213,7 +213,7 @@ def _apply_pax(data: bytes, extension: _Extension) -> None:
             extension.target = value
         elif name == b"size":
             if not value.isdigit() or len(value) > 19:
-                raise _broken("a pax header holds a size that is none")
+                raise _broken("invalid size in a pax header")
             extension.size = int(value)
 
 
@@ -222,13 +222,13 @@ def _check_global(data: bytes) -> None:
     for name, _ in _records(data):
         _refuse_sparse(name)
         if name in {b"path", b"linkpath", b"size"}:
-            raise _broken("a header for all entries sets their name or size")
+            raise _broken("a global pax header sets a name or size")
 
 
 def _refuse_sparse(name: bytes) -> None:
     if name.startswith(b"GNU.sparse."):
-        raise _broken("it holds a sparse file, which readers understand differently")
+        raise _broken("sparse files are not supported, because tar tools interpret them differently")
 
 
 def _broken(why: str) -> ArchiveError:
-    return ArchiveError(f"it is no tar archive that can be read: {why}", code=ArchiveFault.BROKEN_TAR, hint=_HINT)
+    return ArchiveError(f"invalid tar archive: {why}", code=ArchiveFault.BROKEN_TAR, hint=_HINT)

@@ -64,9 +64,7 @@ def unpack_archive(
         header = os.pread(file, 6, 0)
         compression = next((candidate for magic, candidate in _BEGINNINGS if header.startswith(magic)), None)
     elif kind != _ZIP and compression is None:
-        raise ArchiveError(
-            f"a single file that is compressed ({kind}) is no package of a module", code=ArchiveFault.NOT_UNPACKED
-        )
+        raise ArchiveError(f"a single compressed file ({kind}) is not a module package", code=ArchiveFault.NOT_UNPACKED)
     if compression is None:
         return unpack(file, folder, limits=limits, stop=stop)
     return _unpack_tar(file, folder, compression, limits or ArchiveLimits(), stop)
@@ -84,17 +82,15 @@ def _unpack_tar(
             members += 1
             if members > limits.members:
                 raise ArchiveError(
-                    f"it holds more than the limit of {limits.members} members", code=ArchiveFault.TOO_MANY_MEMBERS
+                    f"the archive exceeds the limit of {limits.members} entries", code=ArchiveFault.TOO_MANY_MEMBERS
                 )
             files += _put(os.fsencode(folder), entry, content)
     except MemberError as error:
         raise ArchiveError(error.message, code=_OVER_BUDGET[error.code]) from error
     except ReadingStoppedError as error:
-        raise ArchiveError(
-            "it was not unpacked to its end, because that was called off", code=ArchiveFault.STOPPED
-        ) from error
+        raise ArchiveError("unpacking was cancelled", code=ArchiveFault.STOPPED) from error
     except OSError as error:
-        raise ArchiveError(f"it cannot be unpacked: {error.strerror}", code=ArchiveFault.NOT_UNPACKED) from error
+        raise ArchiveError(f"cannot unpack the archive: {error.strerror}", code=ArchiveFault.NOT_UNPACKED) from error
     if not files:
         raise ArchiveError("empty archive", code=ArchiveFault.EMPTY_ARCHIVE)
     return files
@@ -119,7 +115,7 @@ def _put(folder: bytes, entry: TarEntry, content: Iterator[bytes]) -> int:
     is_directory = entry.kind is MemberKind.FOLDER
     if entry.mode & ~0o7777 not in {0, _KINDS[entry.kind]}:
         raise ArchiveError(
-            f"“{shown(entry.name)}” is one thing by its kind and another by its mode", code=ArchiveFault.BROKEN_TAR
+            f"the entry type of “{shown(entry.name)}” contradicts its file mode", code=ArchiveFault.BROKEN_TAR
         )
     path = path_within(entry.name, is_folder=is_directory)
     if is_directory:

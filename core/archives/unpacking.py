@@ -47,11 +47,9 @@ def unpack(
     except MemberError as error:
         raise ArchiveError(error.message, code=ArchiveFault.NOT_UNPACKED) from error
     except ReadingStoppedError as error:
-        raise ArchiveError(
-            "it was not unpacked to its end, because that was called off", code=ArchiveFault.STOPPED
-        ) from error
+        raise ArchiveError("unpacking was cancelled", code=ArchiveFault.STOPPED) from error
     except OSError as error:
-        raise ArchiveError(f"it cannot be unpacked: {error.strerror}", code=ArchiveFault.NOT_UNPACKED) from error
+        raise ArchiveError(f"cannot unpack the archive: {error.strerror}", code=ArchiveFault.NOT_UNPACKED) from error
     return sum(not member.is_folder for member in archive.members)
 
 

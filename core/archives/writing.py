@@ -28,10 +28,10 @@ def path_within(name: bytes, *, is_folder: bool) -> bytes:
         raise ArchiveError(f"entry contains “..”: “{shown(name)}”", code=ArchiveFault.CLIMBING_NAME)
     path = clean_name(name)
     if b"\0" in path or (not path and not is_folder):
-        raise ArchiveError(f"a file called “{shown(name)}” cannot be unpacked", code=ArchiveFault.UNNAMED_FILE)
+        raise ArchiveError(f"cannot unpack a file named “{shown(name)}”", code=ArchiveFault.UNNAMED_FILE)
     if path.count(b"/") > MOST_FOLDERS:
         raise ArchiveError(
-            f"it has more than {MOST_FOLDERS} folders within each other, which is the limit: “{shown(name)}”",
+            f"directories are nested more than {MOST_FOLDERS} levels deep: “{shown(name)}”",
             code=ArchiveFault.NOT_UNPACKED,
         )
     return path
@@ -55,7 +55,7 @@ def make_folders(folder: bytes, path: bytes) -> None:
             os.mkdir(folder, _FOLDER_MODE)  # noqa: PTH102 - names are bytes
         except FileExistsError:
             if not stat.S_ISDIR(os.lstat(folder).st_mode):
-                raise NotADirectoryError(20, "a name is a file and a folder") from None
+                raise NotADirectoryError(20, "a path is both a file and a directory") from None
 
 
 def _writable_again(target: bytes) -> None:

@@ -56,7 +56,7 @@ class BlockReader:
     def text(self, name: str, *, required: bool = False) -> PlacedText | None:
         """Read a non-empty string."""
         value = self._value(name, required=required)
-        return None if value is None else self._text(value, name, "a text in quotation marks")
+        return None if value is None else self._text(value, name, "a quoted string")
 
     def texts(self, name: str, *, required: bool = False) -> tuple[PlacedText, ...] | None:
         """Read a non-empty list of strings, dropping invalid elements."""
@@ -64,16 +64,16 @@ class BlockReader:
         if value is None:
             return None
         if not isinstance(value, HclList):
-            self._wrong(value, name, "a list of texts in brackets")
+            self._wrong(value, name, "a list of strings")
             return None
         if not value.elements:
             self.diagnostics.add(
                 value.line,
-                f"the list of {shown_name(name)} is empty",
-                hint="put something between the brackets" + ("" if required else ", or leave the setting out"),
+                f"{shown_name(name)} must not be an empty list",
+                hint="add at least one value" + ("" if required else ", or remove the argument"),
             )
             return None
-        texts = (self._text(element, name, "texts in quotation marks") for element in value.elements)
+        texts = (self._text(element, name, "quoted strings") for element in value.elements)
         return tuple(text for text in texts if text is not None)
 
     def truth(self, name: str, *, required: bool = False) -> bool | None:
@@ -82,7 +82,7 @@ class BlockReader:
             return None
         if isinstance(value, Literal) and value.kind is LiteralKind.BOOL:
             return value.value == "true"
-        self._wrong(value, name, "true or false without quotation marks")
+        self._wrong(value, name, "`true` or `false` (unquoted)")
         return None
 
     def whole(self, name: str, *, required: bool = False) -> int | None:
@@ -91,10 +91,10 @@ class BlockReader:
         if value is None:
             return None
         if not (isinstance(value, Literal) and value.kind is LiteralKind.NUMBER):
-            self._wrong(value, name, "a whole number without quotation marks")
+            self._wrong(value, name, "a whole number (unquoted)")
             return None
         if not (value.value.isascii() and value.value.isdigit() and 0 < int(value.value[:_DIGITS]) <= MAX_WHOLE):
-            self.diagnostics.add(value.line, f"{shown_name(name)} is not a whole number from 1 to {MAX_WHOLE}")
+            self.diagnostics.add(value.line, f"{shown_name(name)} must be a whole number from 1 to {MAX_WHOLE}")
             return None
         return int(value.value[:_DIGITS])
 
@@ -102,7 +102,7 @@ class BlockReader:
         item = self._settings.get(name)
         if item is None:
             if required:
-                self.diagnostics.add(self.line, f"the block {self.name} needs the setting {shown_name(name)}")
+                self.diagnostics.add(self.line, f"missing required argument {shown_name(name)} in `{self.name}` block")
             return None
         return item.value
 
@@ -111,23 +111,23 @@ class BlockReader:
             self._wrong(value, name, wanted)
             return None
         if not value.value.strip():
-            self.diagnostics.add(value.line, f"{shown_name(name)} has an empty text")
+            self.diagnostics.add(value.line, f"{shown_name(name)} must not contain an empty string")
             return None
         return PlacedText(value.value, value.line)
 
     def _wrong(self, value: Value, name: str, wanted: str) -> None:
         match value:
             case Literal(kind=LiteralKind.BOOL):
-                actual = "true or false"
+                actual = "a boolean"
             case Literal():
                 actual = f"a {value.kind}"
             case HclList():
                 actual = "a list"
             case HclBody():
-                actual = "what stands between braces"
+                actual = "an object"
             case _:
                 assert_never(value)
-        self.diagnostics.add(value.line, f"{shown_name(name)} needs {wanted}, not {actual}")
+        self.diagnostics.add(value.line, f"{shown_name(name)} requires {wanted}, not {actual}")
 
 
 def read_blocks(
@@ -157,22 +157,22 @@ def _decode_lines(data: bytes) -> str:
     text = decoded(data)
     if match := re.search(r"\r[ \t]*\S", text):
         line = text.count("\n", 0, match.start()) + 1
-        raise SyntaxProblem(line, "Carriage return (CR) without a line feed", hint="Use LF or CRLF line endings.")
+        raise SyntaxProblem(line, "carriage return (CR) without a line feed", hint="use LF or CRLF line endings")
     return text
 
 
 def _block(item: HclItem, kinds: Mapping[str, BlockKind], diagnostics: BlockDiagnostics) -> BlockReader | None:
     kind = kinds.get(item.name)
     if kind is None:
-        item_type = "setting" if item.assigned else "block"
-        _unknown(item, f"there is no {item_type} {shown_name(item.name)} here", kinds, diagnostics)
+        item_type = "argument" if item.assigned else "block"
+        _unknown(item, f"unsupported {item_type} {shown_name(item.name)}", kinds, diagnostics)
         return None
     if item.assigned or not isinstance(item.value, HclBody):
-        diagnostics.add(item.line, f"{item.name} is a block and takes no equals sign", hint="leave the = out")
+        diagnostics.add(item.line, f"`{item.name}` is a block, not an argument", hint="remove the `=`")
         return None
     if len(item.labels) != (1 if kind.label else 0) or not all(label.strip() for label in item.labels):
-        expected = f"one label, {kind.label}, in quotation marks" if kind.label else "no label"
-        diagnostics.add(item.line, f"the block {item.name} takes {expected}")
+        expected = f"one quoted label ({kind.label})" if kind.label else "no label"
+        diagnostics.add(item.line, f"the `{item.name}` block takes {expected}")
         return None
     settings = _settings(item.value.items, item.name, kind.settings, diagnostics)
     return BlockReader(item.name, "".join(item.labels), item.line, settings, diagnostics)
@@ -184,14 +184,14 @@ def _settings(
     arguments: dict[str, HclItem] = {}
     for item in items:
         if item.name not in known:
-            _unknown(item, f"the block {block} has no setting {shown_name(item.name)}", known, diagnostics)
+            _unknown(item, f"unsupported argument {shown_name(item.name)} in `{block}` block", known, diagnostics)
         elif not item.assigned:
-            diagnostics.add(item.line, f"{shown_name(item.name)} is a setting and needs an equals sign")
+            diagnostics.add(item.line, f"{shown_name(item.name)} is an argument and must be followed by `=`")
         elif item.name in arguments:
             diagnostics.add(
                 item.line,
-                f"{shown_name(item.name)} is set on line {arguments[item.name].line} already",
-                hint="keep one of the two",
+                f"{shown_name(item.name)} is already set on line {arguments[item.name].line}",
+                hint="remove one of the definitions",
             )
         else:
             arguments[item.name] = item
@@ -201,5 +201,5 @@ def _settings(
 def _unknown(item: HclItem, message: str, known: Iterable[str], diagnostics: BlockDiagnostics) -> None:
     names = tuple(known)
     suggestion = meant(item.name, names)
-    hint = f"did you mean {suggestion}?" if suggestion else f"known are {listed(names)}"
+    hint = f"did you mean `{suggestion}`?" if suggestion else f"valid names: {listed(names)}"
     diagnostics.add(item.line, message, hint=hint)

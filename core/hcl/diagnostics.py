@@ -26,7 +26,7 @@ class BlockDiagnostics:
         """Add a diagnostic. Raises TooManyDiagnostics at the limit."""
         self.diagnostics.append(Diagnostic(line=line, message=message, hint=hint))
         if len(self.diagnostics) >= MAX_DIAGNOSTICS:
-            limit_message = f"after {MAX_DIAGNOSTICS} mistakes the rest of the file was not judged"
+            limit_message = f"stopped after {MAX_DIAGNOSTICS} errors. The rest of the file was not checked"
             self.diagnostics.append(Diagnostic(line=line, message=limit_message))
             raise TooManyDiagnostics
 

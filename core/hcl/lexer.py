@@ -78,15 +78,13 @@ class HclScanner:
         self._words = 0
         self._feeds = [match.start() for match in re.finditer("\n", text)]
         if reserved := _RESERVED.search(text):
-            raise SyntaxProblem(
-                self._line(reserved.start()), f"the character U+{ord(reserved[0]):04X} may not stand in it"
-            )
+            raise SyntaxProblem(self._line(reserved.start()), f"invalid character U+{ord(reserved[0]):04X}")
 
     def next(self) -> HclToken:
         """Return the next token, or END once the input is exhausted."""
         self._words += 1
         if self._words > MAX_WORDS:
-            raise SyntaxProblem(self._line(self._position), f"it has more than {MAX_WORDS} words")
+            raise SyntaxProblem(self._line(self._position), f"the file exceeds the limit of {MAX_WORDS} HCL tokens")
         while True:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
@@ -110,7 +108,7 @@ class HclScanner:
     def _skip_comment(self, line: int) -> None:
         end = self._text.find("*/", self._position)
         if end < 0:
-            raise SyntaxProblem(line, "a comment begins here and never ends", hint="close it with */")
+            raise SyntaxProblem(line, "unterminated comment", hint="close the comment with `*/`")
         self._position = end + 2
 
     def _bad_character(self) -> SyntaxProblem:
@@ -119,8 +117,8 @@ class HclScanner:
             position += 1
         line = self._line(position)
         if self._text.startswith("<<", position):
-            return SyntaxProblem(line, "“<<” must be followed by a word and the end of the line")
-        return SyntaxProblem(line, f"the character U+{ord(self._text[position]):04X} cannot stand here")
+            return SyntaxProblem(line, "`<<` must be followed by a heredoc marker and a newline")
+        return SyntaxProblem(line, f"unexpected character U+{ord(self._text[position]):04X}")
 
     def _quoted(self, line: int) -> str:
         """Decode a string, starting after its opening quote."""
@@ -137,8 +135,8 @@ class HclScanner:
                 case _:
                     value += match[0].encode()
         if self._text.startswith("\\", self._position):
-            raise SyntaxProblem(self._line(self._position), "there is no such escape sequence in a text")
-        raise SyntaxProblem(line, "a text begins here and does not end on its line", hint='close it with "')
+            raise SyntaxProblem(self._line(self._position), "invalid escape sequence in string")
+        raise SyntaxProblem(line, "unterminated string", hint='close the string with `"` on the same line')
 
     def _escaped(self, sequence: str, line: int) -> bytes:
         if sequence in _ESCAPES:
@@ -146,10 +144,10 @@ class HclScanner:
         code = int(sequence, 8) if sequence.isdigit() else int(sequence[1:], 16)
         if sequence[0] in "uU":
             if code > _LAST_CODE_POINT:
-                raise SyntaxProblem(line, f"there is no character U+{code:X}")
+                raise SyntaxProblem(line, f"invalid Unicode code point U+{code:X}")
             return chr(code).encode("utf-8", "replace")
         if code > 0xFF:
-            raise SyntaxProblem(line, "there is no such escape sequence in a text")
+            raise SyntaxProblem(line, "invalid escape sequence in string")
         return bytes([code])
 
     def _braced(self, line: int) -> str:
@@ -159,7 +157,7 @@ class HclScanner:
             self._position = match.end()
             depth += {"{": 1, "}": -1}.get(match[0], 0)
         if depth:
-            raise SyntaxProblem(line, "a text with ${ begins here and never ends", hint='close it with }"')
+            raise SyntaxProblem(line, "unterminated `${` in string", hint='close the string with `}"`')
         return self._text[start : self._position]
 
     def _heredoc(self, match: re.Match[str], line: int) -> str:
@@ -167,7 +165,7 @@ class HclScanner:
         anchor = ("+" if indented else "*") + ")" + re.escape(match["anchor"])
         end = re.compile(rf"^([ \t\v\f\r]{anchor}\r*\n", re.MULTILINE).search(self._text, self._position)
         if end is None:
-            raise SyntaxProblem(line, f"the text that begins here must end with a line “{match['anchor']}”")
+            raise SyntaxProblem(line, f"unterminated heredoc: expected a closing “{match['anchor']}” line")
         content = self._text[self._position : end.start()] + end[1]
         self._position = end.end()
         return _unindented(content) if indented else content

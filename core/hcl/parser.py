@@ -25,7 +25,7 @@ def read_hcl(text: str) -> tuple[HclItem, ...]:
 
 
 def too_deep(line: int) -> SyntaxProblem:
-    return SyntaxProblem(line, f"braces and brackets are nested more than {MAX_DEPTH} deep here")
+    return SyntaxProblem(line, f"braces and brackets are nested more than {MAX_DEPTH} levels deep")
 
 
 class _Reader:
@@ -41,8 +41,8 @@ class _Reader:
             name = (self._word.kind, self._word.value)
             item = self._item(depth)
             if item.assigned and name in lines:
-                message = f"this setting is on line {lines[name]} already"
-                raise SyntaxProblem(item.line, message, hint="keep one of the two")
+                message = f"this argument is already set on line {lines[name]}"
+                raise SyntaxProblem(item.line, message, hint="remove one of the definitions")
             if item.assigned:
                 lines[name] = item.line
             items.append(item)
@@ -57,7 +57,7 @@ class _Reader:
         if not assigned:
             return HclItem(keys, self._body(depth), line, assigned=False)
         if len(keys) > 1:
-            raise SyntaxProblem(self._word.line, "a setting with labels is a block and takes no equals sign")
+            raise SyntaxProblem(self._word.line, "unexpected `=` after a block label")
         self._advance()
         return HclItem(keys, self._value(depth), line, assigned=True)
 
@@ -69,7 +69,7 @@ class _Reader:
             keys.append(self._word.value)
             self._advance()
         if not keys:
-            raise self._unexpected("the name of a setting")
+            raise self._unexpected("an argument or block name")
         if not (self._at("=") or self._at("{")):
             raise self._unexpected("“=” or “{”")
         return tuple(keys)
@@ -86,14 +86,14 @@ class _Reader:
             return self._body(depth)
         if self._at("["):
             return self._list(depth)
-        raise self._unexpected("a value", hint="texts stand between quotation marks")
+        raise self._unexpected("a value", hint="put strings in double quotes")
 
     def _body(self, depth: int) -> HclBody:
         line = self._word.line
         self._enter(depth)
         items = self.items(depth=depth + 1)
         if not self._at("}"):
-            raise SyntaxProblem(line, "a block begins here and never ends", hint="close it with }")
+            raise SyntaxProblem(line, "unclosed block", hint="close the block with `}`")
         self._advance()
         return HclBody(items, line)
 
@@ -106,7 +106,7 @@ class _Reader:
                 self._advance()
                 continue
             if self._ended:
-                raise SyntaxProblem(line, "a list begins here and never ends", hint="close it with ]")
+                raise SyntaxProblem(line, "unclosed list", hint="close the list with `]`")
             elements.append(self._value(depth + 1))
             if not (self._at(",") or self._at("]")):
                 raise self._unexpected("a comma or the end of the list")
@@ -129,16 +129,16 @@ class _Reader:
         return self._word.kind is HclTokenKind.MARK and self._word.value == mark
 
     def _unexpected(self, expected: str, *, hint: str = "") -> SyntaxProblem:
-        return SyntaxProblem(self._word.line, f"{expected} is expected here, not {_shown(self._word)}", hint=hint)
+        return SyntaxProblem(self._word.line, f"expected {expected}, found {_shown(self._word)}", hint=hint)
 
 
 def _shown(word: HclToken) -> str:
     """Describe a token without quoting its value, because even a bare word may be a secret."""
     match word.kind:
         case HclTokenKind.TEXT | HclTokenKind.HEREDOC:
-            return "a text"
+            return "a string"
         case HclTokenKind.NAME:
-            return "a word without quotation marks"
+            return "an unquoted word"
         case HclTokenKind.NUMBER | HclTokenKind.FLOAT:
             return "a number"
         case HclTokenKind.MARK:

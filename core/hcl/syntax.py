@@ -9,10 +9,10 @@ from msgspec import Struct
 
 
 class LiteralKind(StrEnum):
-    TEXT = "text"
+    TEXT = "string"
     NUMBER = "whole number"
     FLOAT = "number"
-    BOOL = "true or false"
+    BOOL = "boolean"
 
 
 class Literal(Struct, frozen=True):
@@ -71,13 +71,17 @@ class SyntaxProblem(Exception):  # noqa: N818
 def decoded(data: bytes) -> str:
     """Decode UTF-8 without a byte order mark. Raises SyntaxProblem for anything else."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
-        raise SyntaxProblem(1, "it is UTF-16, and only UTF-8 can be read", hint="save it as UTF-8")
+        raise SyntaxProblem(
+            1, "the file is encoded as UTF-16, but only UTF-8 is supported", hint="save the file as UTF-8"
+        )
     if data.startswith(b"\xef\xbb\xbf"):
         raise SyntaxProblem(
-            1, "it begins with a byte order mark, which may not stand there", hint="save it as UTF-8 without BOM"
+            1,
+            "the file starts with a byte order mark (BOM), which is not allowed",
+            hint="save the file as UTF-8 without a BOM",
         )
     try:
         return data.decode()
     except UnicodeDecodeError as error:
         line = data.count(b"\n", 0, error.start) + 1
-        raise SyntaxProblem(line, "there is a byte here that is not UTF-8", hint="save it as UTF-8") from error
+        raise SyntaxProblem(line, "invalid UTF-8", hint="save the file as UTF-8") from error

@@ -18,7 +18,7 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.versions import Version
 
 RESOLVE: Final = Hint(
-    "“lockwarden resolve” shows what each side locks, and writes what is confirmed of it", Action.RESOLVE_CONFLICT
+    "run `lockwarden resolve` to compare both sides and keep the confirmed hashes", Action.RESOLVE_CONFLICT
 )
 """The hint for merge conflicts and duplicate provider blocks."""
 _PROVIDER_ARGUMENTS: Final = ("version", "constraints", "hashes")
@@ -85,15 +85,15 @@ class _Checker:
             self._error(
                 block.open,
                 _MISSING_LABELS[block.type],
-                f"a {block.type} block needs a label",
-                hint='write the address between quotes: provider "registry.opentofu.org/hashicorp/aws" {',
+                f"a `{block.type}` block requires a label",
+                hint='add the quoted address, for example `provider "registry.opentofu.org/hashicorp/aws" {`',
             )
         elif len(block.labels) > 1:
             self._error(
                 block.labels[1].start,
                 _EXTRANEOUS_LABELS[block.type],
-                f"a {block.type} block has one label only",
-                hint="remove the others",
+                f"a `{block.type}` block takes only one label",
+                hint="remove the extra labels",
             )
         else:
             return True
@@ -103,7 +103,7 @@ class _Checker:
         self._diagnostics.warning(
             block.start,
             LockFileSummary.DEPENDENCY_LOCKS_FOR_MODULES_ARE_NOT_YET_SUPPORTED,
-            "no released client knows module blocks in a lock file; they are left as they are",
+            "Terraform and OpenTofu do not support `module` blocks in lock files. Lockwarden leaves them unchanged",
         )
 
     def _check_provider(self, block: BlockNode) -> None:
@@ -139,15 +139,15 @@ class _Checker:
             self._error(label.start, _ADDRESS, error.message, hint=error.hint)
             return None
         if self._is_builtin(address):
-            message = f"{address} is a part of the client itself, so no version of it can be locked"
+            message = f"{address} is a built-in provider, which cannot be locked"
             self._error(label.start, _ADDRESS, message, hint="remove the block")
         elif address.legacy:
             message = f"{address} is a legacy address, which cannot be locked"
             self._error(label.start, _ADDRESS, message, hint="remove the block")
         elif str(address) != label.value:
-            message = f"“{label.value}” is not the full, normalised form of the address"
+            message = f"“{label.value}” is not a fully qualified, normalised provider address"
             self._error(
-                label.start, LockFileSummary.NON_NORMALIZED_PROVIDER_SOURCE_ADDRESS, message, hint=f'write "{address}"'
+                label.start, LockFileSummary.NON_NORMALIZED_PROVIDER_SOURCE_ADDRESS, message, hint=f'use "{address}"'
             )
         else:
             return address
@@ -166,8 +166,8 @@ class _Checker:
         for inner in block.body.blocks:
             self._unsupported_block(inner)
         if "version" not in values and block.complete:
-            message = f"the entry for {address} has no version"
-            self._error(block.open, LockFileSummary.MISSING_REQUIRED_ARGUMENT, message, hint='add version = "…"')
+            message = f"the provider block for {address} has no `version`"
+            self._error(block.open, LockFileSummary.MISSING_REQUIRED_ARGUMENT, message, hint="add a `version` argument")
         version, constraints, hashes = (values.get(name) for name in _PROVIDER_ARGUMENTS)
         diagnostics = self._diagnostics
         return LockedProvider(
@@ -179,9 +179,9 @@ class _Checker:
         )
 
     def _unsupported_argument(self, attribute: AttributeNode) -> None:
-        message = f"an argument “{attribute.name}” is not expected here"
-        self._error(attribute.start, LockFileSummary.UNSUPPORTED_ARGUMENT, message, hint="remove it")
+        message = f"an argument named “{attribute.name}” is not expected here"
+        self._error(attribute.start, LockFileSummary.UNSUPPORTED_ARGUMENT, message, hint="remove the argument")
 
     def _unsupported_block(self, block: BlockNode) -> None:
         message = f"a block of type “{block.type}” is not expected here"
-        self._error(block.start, LockFileSummary.UNSUPPORTED_BLOCK_TYPE, message, hint="remove it")
+        self._error(block.start, LockFileSummary.UNSUPPORTED_BLOCK_TYPE, message, hint="remove the block")

@@ -64,14 +64,14 @@ def disagreement(text: str, tree: SyntaxTree, second_reader: SecondReader) -> Di
         variants = [stripped]
     stripped_tree = tree if stripped is text else read_tree(stripped)
     if len(stripped) > MAX_SIZE or stripped_tree.words > MAX_WORDS:
-        return _diagnostic(1, "too much of it is not in the form that the clients write")
+        return _diagnostic(1, "too much of the file is not in the format that `init` writes")
     modules = [block for block in tree.body.blocks if block.type == "module"]
     if sum(block.close - block.start for block in modules) > MAX_MODULE_SIZE:
         line = Lines.of(text).line_of(modules[0].start)
-        return _diagnostic(line, f"its module blocks have more than {MAX_MODULE_SIZE} characters")
+        return _diagnostic(line, f"the `module` blocks exceed {MAX_MODULE_SIZE} characters")
     reference = _their_reading(variants, second_reader)
     if reference is None:
-        return _diagnostic(1, "python-hcl2, which confirms what Lockwarden reads, cannot read it")
+        return _diagnostic(1, "python-hcl2 cannot parse the file")
     return _compared(text, stripped, tree, stripped_tree, reference)
 
 
@@ -84,7 +84,7 @@ def _compared(
         return None
     items = tree.body.items[index : index + 1]
     line = Lines.of(text).line_of(items[0].start if items else len(text))
-    return _diagnostic(line, "two readers read this part of it differently")
+    return _diagnostic(line, "the parsers interpret this block differently")
 
 
 def _their_reading(variants: list[str], second_reader: SecondReader) -> list[PlainShape] | None:
@@ -184,9 +184,9 @@ def _diagnostic(line: int, reason: str) -> Diagnostic:
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.CANNOT_BE_CONFIRMED,
-        message=f"the content of the file cannot be confirmed: {reason}",
+        message=f"cannot cross-check the lock file with a second HCL parser: {reason}",
         line=line,
-        hint="write the file in the form that tofu init or terraform init gives it",
+        hint="rewrite the file in the format that `terraform init` or `tofu init` produces",
     )
 
 

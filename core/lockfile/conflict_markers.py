@@ -101,11 +101,9 @@ class _Splitter:
         if not self._part:
             self._open(number, marker, size, label)
         elif size != self._size:
-            raise BrokenMarkersError(
-                number, "this marker is of another length than the one that its conflict began with"
-            )
+            raise BrokenMarkersError(number, "this marker's length differs from the opening `<<<<<<<`")
         elif marker == _OURS:
-            raise BrokenMarkersError(number, "a conflict begins here within another one")
+            raise BrokenMarkersError(number, "a conflict starts inside another conflict")
         elif marker == _END:
             self._close(number, label)
         else:
@@ -125,20 +123,20 @@ class _Splitter:
 
     def _open(self, number: int, sign: str, size: int, label: str) -> None:
         if sign == _END:
-            raise BrokenMarkersError(number, "a conflict ends here that began nowhere")
+            raise BrokenMarkersError(number, "`>>>>>>>` has no matching `<<<<<<<`")
         self._part, self._size, self._first, self._ours_label, self._has_base = sign, size, number, label, False
 
     def _go_on(self, number: int, sign: str) -> None:
         if self._part == _THEIRS:
-            raise BrokenMarkersError(number, "the conflict that this belongs to has its second side already")
+            raise BrokenMarkersError(number, "unexpected marker after `=======`")
         if sign == _BASE and self._part == _BASE:
-            raise BrokenMarkersError(number, "the conflict that this belongs to has a base already")
+            raise BrokenMarkersError(number, "duplicate `|||||||` marker")
         self._part = sign
         self._has_base = self._has_base or sign == _BASE
 
     def _close(self, number: int, label: str) -> None:
         if self._part != _THEIRS:
-            raise BrokenMarkersError(number, "a conflict ends here without a second side")
+            raise BrokenMarkersError(number, "missing `=======` before `>>>>>>>`")
         self._hunks.append(
             Hunk(first=self._first, last=number, ours=self._ours_label, theirs=label, has_base=self._has_base)
         )
@@ -147,7 +145,7 @@ class _Splitter:
     def result(self) -> SplitText | None:
         """Return both sides. Raises BrokenMarkersError for an unterminated conflict."""
         if self._part:
-            raise BrokenMarkersError(self._first, "a conflict begins here and never ends")
+            raise BrokenMarkersError(self._first, "`<<<<<<<` has no matching `>>>>>>>`")
         if not self._hunks:
             return None
         return SplitText(

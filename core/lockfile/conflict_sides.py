@@ -39,9 +39,9 @@ class ConflictKind(LabelledEnum):
     """Where the sides of a conflict come from."""
 
     MARKERS = "conflict markers", "conflict markers"
-    STAGES = "unmerged in git's index", "unmerged in git's index"
+    STAGES = "unmerged in git's index", "unmerged in the Git index"
     """The conflict markers are malformed, but the Git index has both sides."""
-    REPEATED = "several blocks of one provider", "several blocks of one provider"
+    REPEATED = "several blocks of one provider", "duplicate provider blocks"
 
 
 class ConflictSide(Struct, frozen=True, kw_only=True):
@@ -125,7 +125,7 @@ def of_stages(
     for name, text in texts.items():
         side = SideText(text=text, lines=tuple(range(1, text.count("\n") + 2)))
         sides += _sides_of(
-            side, name, f"as git's index has {name}", path=path, second_reader=second_reader, client=effective_client
+            side, name, f"{name} in the Git index", path=path, second_reader=second_reader, client=effective_client
         )
     return ConflictedLockFile(
         path=path,
@@ -201,9 +201,9 @@ def broken_markers(error: BrokenMarkersError, path: str) -> LockFileInvalidError
     diagnostic = Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.UNRESOLVED_MERGE_CONFLICT,
-        message=f"the markers of its merge conflict do not fit together: {error.reason}",
+        message=f"malformed merge conflict markers: {error.reason}",
         line=error.line,
-        hint="“git checkout --merge -- FILE” writes the conflict anew while the merge goes on",
+        hint="if the merge is still in progress, run `git checkout --merge -- FILE` to restore the markers",
     )
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
 
@@ -254,9 +254,10 @@ def _layers(first: LockFile, repeated: Iterable[LockedProvider]) -> Iterator[Loc
             diagnostic = Diagnostic(
                 severity=Severity.ERROR,
                 summary=LockFileSummary.DUPLICATE_PROVIDER_LOCK,
-                message=f"{provider.address} has more than {_MOST_BLOCKS} blocks, which is no merge's doing",
+                message=f"{provider.address} has more than {_MOST_BLOCKS} blocks, too many to resolve as a merge "
+                "conflict",
                 line=provider.line,
-                hint="make the file anew with tofu init or terraform init",
+                hint="regenerate the lock file with `terraform init` or `tofu init`",
             )
             raise LockFileInvalidError(path=first.path, diagnostics=(diagnostic,))
         layers.setdefault(counts[provider.address], []).append(provider)
@@ -278,4 +279,4 @@ def _refuse_marked_comments(side: SideText, found: SplitText) -> None:
         first, last = (side.place(lines.line_of(offset)) for offset in (start, end))
         index = bisect_right(markers, first)
         if index < len(markers) and markers[index] < last:
-            raise BrokenMarkersError(markers[index], "this one stands within a comment")
+            raise BrokenMarkersError(markers[index], "this marker is inside a comment")

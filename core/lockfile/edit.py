@@ -58,7 +58,7 @@ def _effective(lock_file: LockFile, changes: Mapping[ProviderAddress, HashChange
         if address not in locked:
             raise ValueError(f"{address} is not locked in {lock_file.path}")
         if change.add & change.drop:
-            raise ValueError(f"a hash of {address} is both to be added and to be dropped")
+            raise ValueError(f"cannot both add and remove the same hash of {address}")
         add, drop = change.add - locked[address], change.drop & locked[address]
         if add or drop:
             effective[address] = HashChange(add=add, drop=drop)
@@ -114,16 +114,16 @@ def _verify(
     expected = [_expected(provider, changes.get(provider.address)) for provider in before.providers]
     expected += [_expected(entry, changes[entry.address]) for entry in before.moved if entry.address in changes]
     if contents(after.providers) != contents(expected):
-        raise _edit_error(before, "its content would be another")
+        raise _edit_error(before, "the result would not match the requested changes")
     client = before.client
     if canonical(before.providers, client=client) == before.data and canonical(expected, client=client) != data:
-        raise _edit_error(before, "it would not stay in canonical form")
+        raise _edit_error(before, "the result would no longer be in the format that `init` writes")
 
 
 def _edit_error(lock_file: LockFile, reason: str) -> LockFileEditError:
     return LockFileEditError(
         f"{lock_file.path} cannot be edited safely: {reason}",
-        hint="write the file in the form that tofu init or terraform init gives it, then try again",
+        hint="rewrite the file in the format that `terraform init` or `tofu init` produces, then try again",
     )
 
 

@@ -24,8 +24,8 @@ def read_version(address: ProviderAddress, value: Expression, diagnostics: LockF
         diagnostics.error(
             value.start,
             LockFileSummary.MISSING_REQUIRED_ARGUMENT,
-            f"the entry for {address} has no version",
-            hint='write version = "…"',
+            f"the provider block for {address} has no `version`",
+            hint="set `version` to a quoted version number",
         )
         return _BLANK_VERSION
     text = _read_string(value, diagnostics)
@@ -38,8 +38,8 @@ def read_version(address: ProviderAddress, value: Expression, diagnostics: LockF
         diagnostics.error(value.start, _VERSION, message, hint=error.hint)
         return _BLANK_VERSION
     if str(version) != text:
-        message = f"the version “{text}” of {address} is not in its normalised form"
-        diagnostics.error(value.start, _VERSION, message, hint=f'write "{version}"')
+        message = f"the version “{text}” of {address} must be written in normalised form"
+        diagnostics.error(value.start, _VERSION, message, hint=f'use "{version}"')
     return version
 
 
@@ -55,8 +55,8 @@ def read_constraints(address: ProviderAddress, value: Expression, diagnostics: L
         diagnostics.error(value.start, _CONSTRAINTS, message, hint=error.hint)
         return ""
     if canonical != text:
-        message = f"the constraints “{text}” of {address} are not in their normalised form"
-        diagnostics.error(value.start, _CONSTRAINTS, message, hint=f'write "{canonical}"')
+        message = f"the constraints “{text}” of {address} must be written in normalised form"
+        diagnostics.error(value.start, _CONSTRAINTS, message, hint=f'use "{canonical}"')
     return canonical
 
 
@@ -66,15 +66,15 @@ def read_hashes(value: Expression, diagnostics: LockFileDiagnostics) -> tuple[Lo
         diagnostics.error(
             value.start,
             LockFileSummary.INVALID_EXPRESSION,
-            "the hashes must be a list",
-            hint='write hashes = ["h1:…", "zh:…"]',
+            "`hashes` must be a list",
+            hint='use the syntax `hashes = ["h1:…", "zh:…"]`',
         )
         return ()
     if not value.items:
         diagnostics.error(
             value.start,
             LockFileSummary.INVALID_PROVIDER_HASH_SET,
-            "the list of hashes is empty",
+            "the `hashes` list is empty",
             hint="remove the argument, or add a hash",
         )
     hashes = (_read_hash(item.value, value.start, diagnostics) for item in value.items)
@@ -102,7 +102,7 @@ def _read_string(value: Expression, diagnostics: LockFileDiagnostics) -> str | N
         case TextNode() | Scalar():
             return inner.value
         case ComputedNode():
-            diagnostics.error(inner.at, inner.summary, inner.message, hint="write the value itself between quotes")
+            diagnostics.error(inner.at, inner.summary, inner.message, hint="use a quoted literal value")
         case _:
             diagnostics.error(value.start, LockFileSummary.UNSUITABLE_VALUE_TYPE, "a string is required here")
     return None

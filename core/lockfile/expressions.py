@@ -65,18 +65,18 @@ def _read_operand(cursor: Cursor, depth: int) -> Expression:
     raise LockFileSyntaxProblem(
         token.start,
         LockFileSummary.INVALID_EXPRESSION,
-        "a value is expected here",
-        hint="write a string between quotes, or a list of them",
+        "expected a value",
+        hint="use a quoted string or a list of strings",
     )
 
 
 _NOT_COMPUTED: Final = (
     LockFileSummary.UNSUPPORTED_EXPRESSION,
-    "an expression that has to be computed cannot be used in a lock file",
+    "Lockwarden supports only literal values in a lock file",
 )
 _NO_VARIABLES: Final = (LockFileSummary.VARIABLES_NOT_ALLOWED, "a variable cannot be used in a lock file")
 _NO_FUNCTIONS: Final = (LockFileSummary.FUNCTION_CALLS_NOT_ALLOWED, "a function cannot be called in a lock file")
-_NO_FOR: Final = (LockFileSummary.INVALID_EXPRESSION, "a “for” expression cannot be used in a lock file")
+_NO_FOR: Final = (LockFileSummary.INVALID_EXPRESSION, "a `for` expression cannot be used in a lock file")
 
 
 def _number_text(source: str) -> str:
@@ -121,7 +121,7 @@ def _read_group(cursor: Cursor, depth: int) -> Group:
     inner = read_expression(cursor, nested=True, depth=depth + 1)
     if not cursor.at(")"):
         raise LockFileSyntaxProblem(
-            cursor.token.start, LockFileSummary.UNBALANCED_PARENTHESES, "a closing parenthesis is expected here"
+            cursor.token.start, LockFileSummary.UNBALANCED_PARENTHESES, "expected a closing parenthesis"
         )
     end = cursor.token.end
     cursor.advance()
@@ -150,8 +150,8 @@ def _read_list(cursor: Cursor, depth: int) -> ListNode | ComputedNode:
             raise LockFileSyntaxProblem(
                 cursor.token.start,
                 LockFileSummary.MISSING_ITEM_SEPARATOR,
-                "a comma or the end of the list is expected here",
-                hint="put a comma between two hashes",
+                "expected a comma or the end of the list",
+                hint="separate hashes with commas",
             )
     end = cursor.token.end
     cursor.advance()
@@ -176,7 +176,7 @@ def _skip_brackets(cursor: Cursor) -> int:
     while True:
         if cursor.token.kind is TokenKind.END:
             raise LockFileSyntaxProblem(
-                cursor.token.start, LockFileSummary.UNBALANCED_BRACKETS, "the file ends inside of brackets"
+                cursor.token.start, LockFileSummary.UNBALANCED_BRACKETS, "unclosed bracket at the end of the file"
             )
         if cursor.token.kind is TokenKind.MARK:
             depth += (cursor.source in _OPENERS) - (cursor.source in _CLOSERS)

@@ -37,7 +37,7 @@ def read_tree(text: str) -> SyntaxTree:
     while position is not None:
         position = parser.read_from(position)
         if position is not None and len(parser.problems) >= MAX_PROBLEMS:
-            message = f"after {MAX_PROBLEMS} mistakes the rest of the file was not read"
+            message = f"stopped after {MAX_PROBLEMS} syntax errors. The rest of the file was not read"
             parser.problems.append(LockFileSyntaxProblem(position, LockFileSummary.TOO_MANY_ERRORS, message))
             break
     comments = tuple(sorted(parser.scanner.comments.items()))
@@ -89,8 +89,8 @@ class _Reader:
                 LockFileSummary.MISSING_NEWLINE_AFTER_ARGUMENT
                 if is_attribute
                 else LockFileSummary.MISSING_NEWLINE_AFTER_BLOCK_DEFINITION,
-                f"nothing may follow the {'argument' if is_attribute else 'block definition'} on its line",
-                hint="put it on a line of its own",
+                f"expected a newline after the {'argument' if is_attribute else 'block definition'}",
+                hint="put each argument and block on its own line",
             )
         return item
 
@@ -105,7 +105,7 @@ class _Reader:
         raise LockFileSyntaxProblem(
             token.start,
             LockFileSummary.ARGUMENT_OR_BLOCK_DEFINITION_REQUIRED,
-            f"“{name}” must be followed by an equals sign or begin a block",
+            f"expected `=` or a block after “{name}”",
         )
 
     def _read_block(self, cursor: Cursor, name: str, start: int, depth: int) -> BlockNode:
@@ -136,8 +136,8 @@ class _Reader:
             raise LockFileSyntaxProblem(
                 opening,
                 LockFileSummary.UNCLOSED_CONFIGURATION_BLOCK,
-                "a block begins here and never ends",
-                hint="close it with } on a line of its own",
+                "unclosed block",
+                hint="close the block with `}` on its own line",
             )
         self._note_repetitions(items)
 
@@ -151,8 +151,8 @@ class _Reader:
                     LockFileSyntaxProblem(
                         item.start,
                         LockFileSummary.ATTRIBUTE_REDEFINED,
-                        f"“{item.name}” is set a second time here",
-                        hint="keep one of the two",
+                        f"the argument “{item.name}” is already set",
+                        hint="remove one of the definitions",
                     )
                 )
             seen.add(item.name)
@@ -161,12 +161,12 @@ class _Reader:
 def _no_item(cursor: Cursor) -> LockFileSyntaxProblem:
     if cursor.token.kind in (TokenKind.STRING, TokenKind.TEMPLATE):
         return LockFileSyntaxProblem(
-            cursor.token.start, LockFileSummary.INVALID_ARGUMENT_NAME, "the name of an argument must not be quoted"
+            cursor.token.start, LockFileSummary.INVALID_ARGUMENT_NAME, "argument names must not be quoted"
         )
     return LockFileSyntaxProblem(
         cursor.token.start,
         LockFileSummary.ARGUMENT_OR_BLOCK_DEFINITION_REQUIRED,
-        "an argument or a block is expected here",
+        "expected an argument or a block",
     )
 
 
@@ -181,13 +181,13 @@ def _read_labels(cursor: Cursor) -> tuple[Label, ...]:
                 value = string_value(cursor.text, token.start, token.end)
             case TokenKind.TEMPLATE:
                 raise LockFileSyntaxProblem(
-                    token.start, LockFileSummary.INVALID_STRING_LITERAL, "a label cannot be a template"
+                    token.start, LockFileSummary.INVALID_STRING_LITERAL, "a block label cannot contain `${…}` or `%{…}`"
                 )
             case _:
                 raise LockFileSyntaxProblem(
                     token.start,
                     LockFileSummary.INVALID_BLOCK_DEFINITION,
-                    "a label or an opening brace is expected here, on the line of the block's type",
+                    "expected a label or `{` on the same line as the block type",
                 )
         labels.append(Label(token.start, token.end, value))
         cursor.advance()
@@ -207,6 +207,6 @@ def _read_only_argument(cursor: Cursor) -> AttributeNode:
     raise LockFileSyntaxProblem(
         cursor.token.start,
         LockFileSummary.INVALID_SINGLE_ARGUMENT_BLOCK_DEFINITION,
-        "a block on one line can hold one argument and nothing else",
-        hint="give every argument a line of its own",
+        "a single-line block can contain only one argument",
+        hint="put each argument on its own line",
     )

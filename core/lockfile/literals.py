@@ -19,7 +19,7 @@ class InvalidEscapeError(ValueError):
     """An invalid escape sequence at offset `position` in the string."""
 
     def __init__(self, sequence: str, position: int) -> None:
-        super().__init__(f"there is no escape sequence {sequence}")
+        super().__init__(f"invalid escape sequence {sequence}")
         self.position = position
 
 

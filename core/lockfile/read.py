@@ -88,7 +88,7 @@ def refuse_oversize(data: bytes, name: str) -> None:
         raise LockFileError(
             f"{name} is larger than the limit of {MAX_BYTES} bytes",
             path=name,
-            hint=f"a lock file is called {LOCK_FILE_NAME} and rarely has more than a few hundred kilobytes",
+            hint=f"check that this is a {LOCK_FILE_NAME} file, which is rarely larger than a few hundred kilobytes",
         )
 
 
@@ -117,9 +117,9 @@ def _no_lock_file(blocks: Sequence[BlockNode], lines: Lines) -> Diagnostic | Non
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.NOT_A_LOCK_FILE,
-        message=f"this is no lock file: it is a file with a {foreign_block.type} block, and locks no provider",
+        message=f"not a lock file: found a `{foreign_block.type}` block and no locked providers",
         line=lines.line_of(foreign_block.start),
-        hint=f"name the lock file, which is called {LOCK_FILE_NAME}, or the folder that holds it",
+        hint=f"pass the path of {LOCK_FILE_NAME} or its directory",
     )
 
 
@@ -130,9 +130,9 @@ def _refuse_utf16(data: bytes, path: str) -> None:
                 Diagnostic(
                     severity=Severity.ERROR,
                     summary=LockFileSummary.INVALID_CHARACTER_ENCODING,
-                    message="the file is UTF-16, but lock files are UTF-8",
+                    message="the file is encoded as UTF-16, but lock files must be UTF-8",
                     line=1,
-                    hint="save it as UTF-8; in PowerShell, > writes UTF-16",
+                    hint="save the file as UTF-8 (the `>` operator in Windows PowerShell writes UTF-16)",
                 )
             ],
             path,
@@ -167,7 +167,7 @@ def _notes(text: str) -> list[Diagnostic]:
         )
     crlf = text.count("\r\n")
     if crlf and crlf != text.count("\n"):
-        notes.append((LockFileSummary.MIXED_LINE_ENDS, "some lines of the file end with CR LF and others with LF"))
+        notes.append((LockFileSummary.MIXED_LINE_ENDS, "the file mixes CRLF and LF line endings"))
     return [Diagnostic(severity=Severity.NOTE, summary=summary, message=message, line=1) for summary, message in notes]
 
 

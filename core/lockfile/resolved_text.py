@@ -17,7 +17,7 @@ from lockwarden.core.lockfile.syntax import BlockNode
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import LockFileEditError, LockFileInvalidError
 
-_HINT: Final = "write the sides in the form that tofu init or terraform init gives them, then try again"
+_HINT: Final = "rewrite both sides in the format that `terraform init` or `tofu init` produces, then try again"
 
 
 def resolved_text(
@@ -97,4 +97,6 @@ def _verify(
     except LockFileInvalidError as error:
         raise LockFileEditError(f"{conflict.path} cannot be resolved safely: {error}", hint=_HINT) from error
     if contents(after.providers) != contents(wanted.values()):
-        raise LockFileEditError(f"{conflict.path} cannot be resolved safely: its content would be another", hint=_HINT)
+        raise LockFileEditError(
+            f"{conflict.path} cannot be resolved safely: the result would not match the selected entries", hint=_HINT
+        )

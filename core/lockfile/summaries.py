@@ -88,7 +88,7 @@ class LockFileDiagnostics:
         """Add an error. Raises TooManyErrors at the limit."""
         self._note(Severity.ERROR, offset, summary, message, hint)
         if len(self.diagnostics) >= MAX_ERRORS:
-            limit_message = f"after {MAX_ERRORS} errors the rest of the file was not judged"
+            limit_message = f"stopped after {MAX_ERRORS} errors. The rest of the file was not checked"
             self._note(Severity.ERROR, offset, LockFileSummary.TOO_MANY_ERRORS, limit_message, "")
             raise TooManyErrors
 

@@ -93,7 +93,7 @@ class LockScanner:
         """Count tokens. Raises LockFileSyntaxProblem when there are too many."""
         self.words += words
         if self.words > MAX_WORDS:
-            message = f"the file has more than {MAX_WORDS} words"
+            message = f"the file exceeds the limit of {MAX_WORDS} HCL tokens"
             raise LockFileSyntaxProblem(position, LockFileSummary.FILE_TOO_LARGE, message, final=True)
 
     def token_at(self, position: int, *, depth: int = 0) -> Token:
@@ -116,8 +116,8 @@ class LockScanner:
                     raise LockFileSyntaxProblem(
                         start,
                         LockFileSummary.UNSUPPORTED_EXPRESSION,
-                        "a here-document cannot be used in a lock file",
-                        hint="write the value between quotes",
+                        "Lockwarden does not support heredocs in lock files",
+                        hint="use a quoted string",
                     )
                 case "quote":
                     return self._template_at(start, depth)
@@ -140,7 +140,7 @@ class LockScanner:
             raise LockFileSyntaxProblem(
                 start,
                 LockFileSummary.STRING_TOO_LONG,
-                f"the string that begins here has more than {MAX_STRING} characters",
+                f"string is longer than {MAX_STRING} characters",
             )
 
     def _comment_end(self, start: int) -> int:
@@ -149,8 +149,8 @@ class LockScanner:
             raise LockFileSyntaxProblem(
                 start,
                 LockFileSummary.UNCLOSED_COMMENT,
-                "a comment begins here and never ends",
-                hint="close it with */",
+                "unterminated comment",
+                hint="close the comment with `*/`",
                 final=True,
             )
         return end + 2
@@ -163,11 +163,11 @@ class LockScanner:
             return LockFileSyntaxProblem(
                 position,
                 LockFileSummary.INVALID_CHARACTER_ENCODING,
-                f"the byte 0x{ord(char) - 0xDC00:02x} here is not UTF-8",
+                f"invalid UTF-8 byte 0x{ord(char) - 0xDC00:02x}",
                 hint="save the file as UTF-8",
             )
         return LockFileSyntaxProblem(
-            position, LockFileSummary.INVALID_CHARACTER, f"the character U+{ord(char):04X} cannot stand here"
+            position, LockFileSummary.INVALID_CHARACTER, f"unexpected character U+{ord(char):04X}"
         )
 
     def _template_at(self, start: int, depth: int) -> Token:
@@ -195,8 +195,8 @@ class LockScanner:
         return LockFileSyntaxProblem(
             start,
             LockFileSummary.UNTERMINATED_STRING,
-            "a string begins here and does not end on its line",
-            hint='close it with "',
+            "unterminated string",
+            hint='close the string with `"` on the same line',
         )
 
     def interpolation_end(self, position: int, depth: int = 0) -> int:
@@ -209,7 +209,7 @@ class LockScanner:
             self._check_length(start, position)
             if token.kind is TokenKind.END:
                 raise LockFileSyntaxProblem(
-                    start, LockFileSummary.UNTERMINATED_TEMPLATE, "a template begins here and never ends"
+                    start, LockFileSummary.UNTERMINATED_TEMPLATE, "unterminated `${` or `%{` in string"
                 )
             source = self.text[token.start : token.end]
             braces += (source == "{") - (source == "}")
@@ -221,7 +221,7 @@ class LockScanner:
 
 def too_deep(offset: int) -> LockFileSyntaxProblem:
     return LockFileSyntaxProblem(
-        offset, LockFileSummary.NESTED_TOO_DEEPLY, f"blocks and brackets are nested more than {MAX_DEPTH} deep here"
+        offset, LockFileSummary.NESTED_TOO_DEEPLY, f"blocks and brackets are nested more than {MAX_DEPTH} levels deep"
     )
 
 

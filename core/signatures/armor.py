@@ -59,7 +59,7 @@ def decode_armor(text: bytes, *, lax: bool = False) -> ArmorBlock:
         if headers_valid:
             return ArmorBlock(kind=kind, data=_lax_body(lines[start:]) if lax else _body(lines, start))
         position = start
-    raise ArmorError("there is no armoured block")
+    raise ArmorError("no ASCII-armoured block found")
 
 
 def _next_body(lines: list[bytes], position: int) -> tuple[str, int, bool] | None:
@@ -102,23 +102,23 @@ def _lax_body(lines: list[bytes]) -> bytes:
 
 def _decoded(encoded: list[bytes]) -> bytes:
     if any(len(line) > _LONGEST_LINE for line in encoded):
-        raise ArmorError(f"a line is longer than {_LONGEST_LINE} characters")
+        raise ArmorError(f"the ASCII armour has a line longer than {_LONGEST_LINE} characters")
     try:
         return base64.b64decode(b"".join(encoded), validate=True)
     except binascii.Error:
-        raise ArmorError("it is not valid base64") from None
+        raise ArmorError("the ASCII armour is not valid base64") from None
 
 
 def _body(lines: list[bytes], start: int) -> bytes:
     end = next((index for index in range(start, len(lines)) if lines[index].startswith(_END)), None)
     if end is None:
-        raise ArmorError("the END line is missing")
+        raise ArmorError("the ASCII armour has no END line")
     encoded = lines[start:end]
     checksum = encoded.pop()[1:] if encoded and _is_checksum(encoded[-1]) else b""
     data = _decoded(encoded)
     expected = _decoded([checksum])
     if expected and expected != _crc24(data).to_bytes(3, "big"):
-        raise ArmorError("its checksum is wrong")
+        raise ArmorError("ASCII armour checksum mismatch")
     return data
 
 

@@ -27,8 +27,8 @@ from lockwarden.core.values.errors import ToolError
 _KEYRINGS: Final = ("pubring.kbx", "pubring.gpg")
 _NUMBER_BYTES: Final = 16
 """The number of trailing bytes used to find a signature in gpg's keyring."""
-_NO_USER_ID: Final = "gpg finds no user ID with a valid signature by the key itself"
-_PRIVATE: Final = "it holds private keys; what is in it must be taken as leaked"
+_NO_USER_ID: Final = "gpg found no user ID with a valid self-signature"
+_PRIVATE: Final = "the key block contains private keys, which must be considered compromised"
 
 _CANCELLATION_SECONDS: Final = 0.02
 """How often a waiting thread checks for cancellation."""
@@ -106,7 +106,7 @@ class KeyBlockReader:
         """
         text = armor.encode("utf-8", "surrogatepass")
         if len(text) > self._limits.armor_bytes:
-            return KeyBlock(armor="", defect=f"it is larger than {self._limits.armor_bytes} bytes")
+            return KeyBlock(armor="", defect=f"the key block is larger than {self._limits.armor_bytes} bytes")
         entry = self._entry(hashlib.sha256(text).digest())
         while not entry.lock.acquire(timeout=_CANCELLATION_SECONDS):
             if cancellation.cancelled:
@@ -141,12 +141,12 @@ class KeyBlockReader:
         try:
             block = decode_armor(text, lax=self._lax_armor)
             if block.kind not in (PUBLIC_KEY_BLOCK, PRIVATE_KEY_BLOCK):
-                return KeyBlock(armor=armor, defect=f"it is armoured as {block.kind!r}, not as a public key block")
+                return KeyBlock(armor=armor, defect=f"expected a public key block, found {block.kind!r}")
             shape = inspect_key_block(block.data)
         except (ArmorError, MalformedPacketError) as error:
             return KeyBlock(armor=armor, defect=str(error))
         if len(shape.keys) > self._limits.keys:
-            return KeyBlock(armor=armor, defect=f"it holds more than {self._limits.keys} keys")
+            return KeyBlock(armor=armor, defect=f"the key block contains more than {self._limits.keys} keys")
         if block.kind == PRIVATE_KEY_BLOCK or shape.holds_secret_keys:
             return KeyBlock(armor="", defect=_PRIVATE)
         return self._accepted(armor, block.data, shape, gpg_at)
@@ -162,7 +162,7 @@ class KeyBlockReader:
                 return KeyBlock(armor=armor, defect=self._refusal(log, gpg_at))
             keyring = next((home / name for name in _KEYRINGS if (home / name).exists()), None)
             if keyring is None:
-                raise ToolError("gpg stored the keys elsewhere than in its home", hint=_KEYBOXD_HINT)
+                raise ToolError("gpg stored the keys outside its temporary home directory", hint=_KEYBOXD_HINT)
             keyring_data = keyring.read_bytes()
             imported = [
                 certificate
@@ -198,10 +198,10 @@ class KeyBlockReader:
                 from lockwarden.core.signatures.selftest import require_working_gpg
 
                 require_working_gpg(gpg_at(Path(name)), Path(name))
-        return "gpg finds no key in it that it can use"
+        return "gpg found no usable key in the key block"
 
 
-_KEYBOXD_HINT: Final = "Is `use-keyboxd` set in the common.conf of the whole system? Lockwarden needs gpg without it."
+_KEYBOXD_HINT: Final = "remove `use-keyboxd` from GnuPG's system-wide `common.conf` if it is set there"
 
 
 def throwaway_home(folder: Path | None) -> AbstractContextManager[str]:
@@ -218,23 +218,21 @@ def client_fault(certificate: Certificate, shape: BlockShape, kept: bytes) -> st
     """
     fingerprint = certificate.primary.fingerprint
     if fingerprint not in shape.keys:
-        return "its packet holds more than a key"
+        return "the key packet contains extra data"
     if error := shape.fault(fingerprint):
         return error
     if not certificate.user_ids or not shape.keys[fingerprint].certified_user_ids:
         return _NO_USER_ID
     if shape.keys[fingerprint].certified_user_ids - set(certificate.user_ids):
-        return "a user ID carries a wrong signature by the key itself"
+        return "a user ID has a bad self-signature"
     if shape.keys[fingerprint].main_revoked and certificate.valid_user_ids:
-        return "its user ID carries a revocation, which gpg does not count"
+        return "the key's user ID has a revocation that gpg does not accept"
     accepted = {subkey.fingerprint for subkey in certificate.subkeys}
     unbound = next((subkey for subkey in shape.subkeys_of(fingerprint) if subkey not in accepted), "")
     if unbound:
-        return f"subkey {unbound} is not validly signed by the key"
+        return f"subkey {unbound} has no valid binding signature"
     primary = shape.keys[fingerprint]
     has_bad_signature = (certificate.wrong_signature and not primary.passed_over) or any(
         packet.rest[-_NUMBER_BYTES:] not in kept for packet in primary.certificates
     )
-    return (
-        "something that the key is to have signed about itself carries a wrong signature" if has_bad_signature else ""
-    )
+    return "the key has a bad self-signature" if has_bad_signature else ""

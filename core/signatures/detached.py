@@ -35,11 +35,11 @@ def read_detached(data: bytes) -> DetachedSignatures:
     """
     kind = armor_kind(data) if data[:1] and not data[0] & 0x80 else ""
     if kind == SIGNED_MESSAGE:
-        return DetachedSignatures(defect="it is a clear-signed document, not a detached signature")
+        return DetachedSignatures(defect="expected a detached signature, found a clear-signed document")
     if kind:
         signatures = _read(_armored(data))
         return DetachedSignatures(
-            defect="it is ASCII-armoured, and the clients read only binary signatures",
+            defect="the signature is ASCII-armoured, but Terraform and OpenTofu accept only binary signatures",
             issuers=signatures.issuers,
             digest_algorithms=signatures.digest_algorithms,
         )
@@ -77,9 +77,9 @@ def _signatures(data: bytes) -> Iterator[SignaturePacket]:
             signature = read_signature(packet)
             yield signature
             if signature.overlong:
-                raise MalformedPacketError("a signature is followed by bytes inside its packet")
+                raise MalformedPacketError("the signature packet contains trailing data")
         elif not _is_ignored(packet):
-            raise MalformedPacketError(f"it holds an OpenPGP packet of another kind (tag {packet.tag})")
+            raise MalformedPacketError(f"the signature file contains a non-signature OpenPGP packet (tag {packet.tag})")
 
 
 def _is_ignored(packet: Packet) -> bool:

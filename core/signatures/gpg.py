@@ -26,7 +26,7 @@ from lockwarden.core.system.processes import Stop, Stream, drained
 from lockwarden.core.values.errors import ToolError
 
 OLDEST_VERSION: Final = (2, 2)
-INSTALL_HINT: Final = "Install GnuPG 2.2 or newer, and see that `gpg` is on the PATH."
+INSTALL_HINT: Final = "install GnuPG 2.2 or newer and make sure `gpg` is on your PATH"
 _SLACK: Final = 0.05
 _STATUS_PREFIX: Final = b"[GNUPG:] "
 
@@ -111,7 +111,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
                 gpgbinary=str(program), gnupghome=str(home), options=list(_OPTIONS), env=_environment(home)
             )
         except (OSError, ValueError) as error:
-            raise ToolError(f"{program} does not run as gpg", hint=INSTALL_HINT) from error
+            raise ToolError(f"cannot run {program} as gpg", hint=INSTALL_HINT) from error
         if self.version is None or self.version < OLDEST_VERSION:
             raise ToolError(f"{program} is not GnuPG 2.2 or newer", hint=INSTALL_HINT)
 
@@ -211,7 +211,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         max_bytes = self._limits.output_bytes
         (data, messages), stop = drained((Stream(stdout, max_bytes), Stream(stderr, max_bytes)), deadline=deadline)
         if stop is Stop.TIME:
-            result.stopped = f"gpg needed more than {self._limits.seconds:g} seconds"
+            result.stopped = f"gpg timed out after {self._limits.seconds:g} seconds"
         elif stop is Stop.SIZE:
             result.stopped = f"gpg printed more than {max_bytes} bytes"
         return data, messages

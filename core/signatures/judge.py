@@ -44,21 +44,21 @@ def choose(signatures: DetachedSignatures, block: KeyBlock) -> DecidingSignature
     reasons = list(signatures.skipped)
     for signature in signatures.readable:
         if not signature.key_id:
-            return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail="it does not name the key that made it")
+            return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail="the signature has no issuer key ID")
         issuer = block.holder(signature.key_id)
         if issuer is None:
             if signature.version != _CHECKED_VERSION:
-                reasons.append(f"a signature of version {signature.version} is not read")
+                reasons.append(f"version {signature.version} signatures are not supported")
             continue
         certificate, key = issuer
         if signature.version != _CHECKED_VERSION:
-            detail = f"it is of version {signature.version}, and names a key of another version"
+            detail = f"the signature version ({signature.version}) does not match the version of its key"
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail=detail)
         if not block.may_sign(key):
-            reasons.append(f"key {key.fingerprint} is offered, but not for signing")
+            reasons.append(f"key {key.fingerprint} is not a signing key")
             continue
         if signature.kind not in _DOCUMENT_KINDS:
-            detail = f"a signature of type 0x{signature.kind:02x} is not one over a document"
+            detail = f"signature type 0x{signature.kind:02x} is not a document signature"
             return Undecided(state=SignatureState.UNDECODABLE_SIGNATURE, detail=detail)
         return DecidingSignature(signature=signature, certificate=certificate, key=key)
     if signatures.defect:
@@ -133,7 +133,7 @@ def _state(
     candidate: DecidingSignature, log: StatusLog, valid: _ValidSignature | None, block: KeyBlock, now: datetime
 ) -> tuple[SignatureState, str]:
     if candidate.signature.critical_notation:
-        return SignatureState.BAD, "it carries a critical notation, which nobody here knows"
+        return SignatureState.BAD, "the signature has an unknown critical notation"
     if valid is None:
         return _refused(log, candidate.signature)
     if revoked := _revocation(candidate, block):
@@ -148,12 +148,12 @@ def _state(
         return SignatureState.EXPIRED_SIGNATURE, stale
     packet = candidate.signature
     if any(timestamp is not None and timestamp > now for timestamp in (valid.signed_at, packet.created)):
-        return SignatureState.EXPIRED_SIGNATURE, "the signature claims to be from the future"
+        return SignatureState.EXPIRED_SIGNATURE, "the signature is dated in the future"
     expires = min((timestamp for timestamp in (valid.expires, packet.expires) if timestamp is not None), default=None)
     if log.has("EXPSIG") or (expires is not None and expires <= now):
         return SignatureState.EXPIRED_SIGNATURE, f"the signature expired on {expires:%Y-%m-%d}" if expires else ""
     if not log.has("GOODSIG"):
-        return SignatureState.BAD, "gpg does not call it good"
+        return SignatureState.BAD, "gpg did not report a good signature"
     return SignatureState.GOOD, _oddity(candidate, valid)
 
 
@@ -161,16 +161,19 @@ def _refused(log: StatusLog, signature: SignaturePacket) -> tuple[SignatureState
     """Classify a signature that gpg rejected or could not check."""
     if log.has("BADSIG"):
         if (unknown := unknown_to_gpg(signature)) is not None:
-            return SignatureState.UNDECODABLE_SIGNATURE, f"gpg does not know its critical subpacket {unknown}"
+            return (
+                SignatureState.UNDECODABLE_SIGNATURE,
+                f"gpg does not support the signature's critical subpacket {unknown}",
+            )
         return SignatureState.BAD, DOES_NOT_FIT
     if log.has("NO_PUBKEY"):
-        return SignatureState.BAD, "it contradicts itself about the key that made it"
+        return SignatureState.BAD, "the signature identifies conflicting issuer keys"
     if log.has("NODATA", "UNEXPECTED"):
         return SignatureState.UNDECODABLE_SIGNATURE, "gpg cannot read the signature"
     code = next((fields[5] for fields in log.values("ERRSIG") if len(fields) > 5), "")
     return (
         SignatureState.UNDECODABLE_SIGNATURE,
-        f"gpg cannot check it (error {code})" if code else "gpg cannot check it",
+        f"gpg cannot check the signature (error {code})" if code else "gpg cannot check the signature",
     )
 
 
@@ -181,7 +184,7 @@ def _revocation(candidate: DecidingSignature, block: KeyBlock) -> str:
     if key.revoked:
         return f"subkey {key.fingerprint}: {block.revocation(key.fingerprint) or 'no reason given'}"
     if candidate.certificate.user_ids and not candidate.certificate.valid_user_ids:
-        return "all its user IDs are revoked"
+        return "all of the key's user IDs are revoked"
     return ""
 
 
@@ -190,7 +193,7 @@ def _expiry(candidate: DecidingSignature, now: datetime) -> str:
         if key.expires is not None and key.expires <= now:
             return f"{name} expired on {key.expires:%Y-%m-%d}"
         if key.created is not None and key.created > now:
-            return f"{name} was made in the future, on {key.created:%Y-%m-%d}"
+            return f"{name} has a creation date in the future ({key.created:%Y-%m-%d})"
     return ""
 
 
@@ -200,16 +203,16 @@ def _stale(candidate: DecidingSignature, block: KeyBlock, now: datetime) -> str:
         self_signature = block.own_signature(key.fingerprint)
         for packet in () if self_signature is None else (self_signature, embedded(self_signature)):
             if packet is not None and packet.expires is not None and packet.expires <= now:
-                return f"what says of {name} that it may sign expired on {packet.expires:%Y-%m-%d}"
+                return f"the self-signature of {name} expired on {packet.expires:%Y-%m-%d}"
             if packet is not None and packet.created is not None and packet.created > now:
-                return f"what says of {name} that it may sign claims to be from the future"
+                return f"the self-signature of {name} is dated in the future"
     return ""
 
 
 def _oddity(candidate: DecidingSignature, valid: _ValidSignature) -> str:
     for name, key in _named_keys(candidate):
         if valid.signed_at is not None and key.created is not None and valid.signed_at < key.created:
-            return f"{name} is newer than the signature claims to be"
+            return f"the signature is dated before {name} was created"
     return ""
 
 

@@ -83,7 +83,7 @@ def inspect_key_block(data: bytes) -> BlockShape:
     for packet in read_packets(data):
         parser.take(packet)
     if not parser.saw_key:
-        raise MalformedPacketError("there is no key in it")
+        raise MalformedPacketError("the key block contains no key")
     return BlockShape(
         holds_secret_keys=parser.holds_secret_keys,
         keys=MappingProxyType({fingerprint: builder.freeze() for fingerprint, builder in parser.keys.items()}),
@@ -168,7 +168,7 @@ class _Reader:
                 except MalformedPacketError as error:
                     self._primary.fault = self._primary.fault or str(error)
             case tag if tag in _READ_IN_PARTS | _UNKNOWN_AND_CRITICAL:
-                raise MalformedPacketError("it holds what is no part of a key")
+                raise MalformedPacketError("the key block contains a packet that does not belong in a key")
             case _:
                 pass
         if packet.tag not in (Tag.SIGNATURE, Tag.TRUST, Tag.MARKER):
@@ -199,7 +199,7 @@ class _Reader:
                 primary.revocation = primary.revocation or _reason(signature)
                 primary.certificates.append(signature)
             case Tag.PUBLIC_KEY if signature.kind == _REVOKES_KEY:
-                primary.fault = "it is revoked by another key"
+                primary.fault = "the key has a revocation issued by another key"
             case Tag.USER_ID:
                 self._on_user_id(signature, primary, own=is_self_signature)
             case Tag.PUBLIC_SUBKEY if self._subkey is not None:
@@ -209,7 +209,7 @@ class _Reader:
 
     def _on_user_id(self, signature: SignaturePacket, primary: _Draft, *, own: bool) -> None:
         if signature.kind not in _CERTIFICATIONS | {_REVOKES_CERTIFICATION}:
-            primary.fault = "a user ID has a signature of a wrong type"
+            primary.fault = "a user ID has a signature of the wrong type"
         elif own:
             self._on_own_user_id(signature, primary)
 
@@ -230,9 +230,9 @@ class _Reader:
             case kind if kind == _BINDING:
                 subkey.own, back_signature = _newer(subkey.own, signature), embedded(signature)
                 if _flags(signature) & _MAY_SIGN and back_signature is None:
-                    primary.fault = "a signing subkey has not signed the primary key (no cross-certification)"
+                    primary.fault = "a signing subkey is not cross-certified"
             case _:
-                primary.fault = "a subkey has a signature of a wrong type"
+                primary.fault = "a subkey has a signature of the wrong type"
                 return
         if not _names(signature, primary.primary):
             primary.fault = primary.fault or "a subkey has a signature by another key"

@@ -47,11 +47,11 @@ def read_packets(data: bytes) -> Iterator[Packet]:
     while position < len(data):
         count += 1
         if count > MAX_PACKETS:
-            raise MalformedPacketError(f"more than {MAX_PACKETS} packets")
+            raise MalformedPacketError(f"more than {MAX_PACKETS} OpenPGP packets")
         tag, start, length = _header(data, position)
         end = start + length
         if end > len(data):
-            raise MalformedPacketError("the last packet is cut short")
+            raise MalformedPacketError("truncated OpenPGP packet")
         yield Packet(tag=tag, body=data[start:end], raw=data[position:end])
         position = end
 
@@ -60,13 +60,13 @@ def _header(data: bytes, position: int) -> tuple[int, int, int]:
     """Return a packet's tag, body offset and body length."""
     first = data[position]
     if not first & 0x80:
-        raise MalformedPacketError("these are not OpenPGP packets")
+        raise MalformedPacketError("not valid OpenPGP data")
     if first & 0x40:
         length, start = _new_length(data, position + 1)
         return first & 0x3F, start, length
     size = 1 << (first & 3)
     if size == 8:
-        raise MalformedPacketError("a packet of unknown length")
+        raise MalformedPacketError("OpenPGP packets of indeterminate length are not supported")
     start = position + 1 + size
     return (first >> 2) & 0x0F, start, number_at(data, position + 1, size)
 
@@ -79,12 +79,12 @@ def _new_length(data: bytes, position: int) -> tuple[int, int]:
     if first < 224:
         return ((first - 192) << 8) + number_at(data, position + 1, 1) + 192, position + 2
     if first < 255:
-        raise MalformedPacketError("a packet in parts")
+        raise MalformedPacketError("OpenPGP packets with partial body lengths are not supported")
     return number_at(data, position + 1, 4), position + 5
 
 
 def number_at(data: bytes, position: int, size: int) -> int:
     """Read a big-endian integer of `size` bytes. Raises MalformedPacketError if the data is too short."""
     if position + size > len(data):
-        raise MalformedPacketError("the last packet is cut short")
+        raise MalformedPacketError("truncated OpenPGP packet")
     return int.from_bytes(data[position : position + size], "big")

@@ -53,10 +53,10 @@ def _user_ids(certificate: Certificate, limits: SignatureLimits) -> tuple[tuple[
     user_ids: list[str] = []
     for number, user_id in enumerate(certificate.user_ids[: limits.user_ids], start=1):
         if len(user_id) > limits.user_id_bytes:
-            notes.append(f"user ID {number} is cut after {limits.user_id_bytes} of {len(user_id)} bytes")
+            notes.append(f"user ID {number} is truncated to {limits.user_id_bytes} of {len(user_id)} bytes")
         user_ids.append(user_id[: limits.user_id_bytes].decode("utf-8", "backslashreplace"))
     if (omitted := len(certificate.user_ids) - limits.user_ids) > 0:
-        notes.append(f"user IDs beyond the first {limits.user_ids}, not shown: {omitted}")
+        notes.append(f"only the first {limits.user_ids} user IDs are shown ({omitted} omitted)")
     return tuple(user_ids), notes
 
 
@@ -64,7 +64,7 @@ def _left_out(certificate: Certificate, block: KeyBlock) -> Iterator[str]:
     """Yield notes about rejected user IDs and keys, and about user attributes, which are not text."""
     shape = block.shape.keys.get(certificate.primary.fingerprint) if block.shape else None
     if certificate.user_attributes:
-        yield f"user attributes (such as pictures), not shown: {certificate.user_attributes}"
+        yield f"user attributes (such as photo IDs) not shown: {certificate.user_attributes}"
     if shape and shape.user_ids > len(certificate.user_ids):
-        yield f"user IDs without a valid signature by the key itself: {shape.user_ids - len(certificate.user_ids)}"
-    yield from (f"another key of the same block is left out: {error}" for error in block.faults)
+        yield f"user IDs without a valid self-signature: {shape.user_ids - len(certificate.user_ids)}"
+    yield from (f"another key in this key block was skipped: {error}" for error in block.faults)

@@ -33,4 +33,4 @@ def require_working_gpg(gpg: BoundedGpg, home: Path) -> None:
     document = home / "self-test"
     document.write_bytes(_DOCUMENT)
     if not imported or not gpg.check(signature=_SIGNATURE, document=document).has("GOODSIG"):
-        raise ToolError("gpg does not work: it cannot verify a signature that is known to be good", hint=INSTALL_HINT)
+        raise ToolError("gpg self-test failed: cannot verify a known-good signature", hint=INSTALL_HINT)

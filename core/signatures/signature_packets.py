@@ -115,7 +115,7 @@ def _version_4(packet: Packet) -> SignaturePacket:
     hashed_end = 6 + number_at(body, 4, 2)
     unhashed_end = hashed_end + 2 + number_at(body, hashed_end, 2)
     if unhashed_end + 2 > len(body):
-        raise MalformedPacketError("a signature packet is cut short")
+        raise MalformedPacketError("truncated signature packet")
     subpackets = (
         *read_subpackets(body[6:hashed_end], hashed=True),
         *read_subpackets(body[hashed_end + 2 : unhashed_end], hashed=False),
@@ -156,10 +156,10 @@ def _version_6(packet: Packet) -> SignaturePacket:
     hashed = tuple(read_subpackets(body[8:hashed_end], hashed=True))
     require_well_formed(hashed)
     if any(subpacket.kind == SubpacketType.ISSUER for subpacket in hashed):
-        raise MalformedPacketError("a signature of version 6 names a key as older ones do")
+        raise MalformedPacketError("a version 6 signature must not have an issuer key ID subpacket")
     key_id, fingerprint = _issuer(hashed, 6)
     if not key_id:
-        raise MalformedPacketError("a signature of version 6 does not name the key that made it")
+        raise MalformedPacketError("a version 6 signature has no issuer fingerprint")
     return SignaturePacket(
         version=6,
         digest=digest,
@@ -183,7 +183,7 @@ def _numbers_end(body: bytes, start: int) -> int:
     else:
         end = start + _OCTETS.get(algorithm, len(body) - start)
     if end > len(body):
-        raise MalformedPacketError("a signature packet is cut short")
+        raise MalformedPacketError("truncated signature packet")
     return end
 
 
@@ -212,7 +212,7 @@ def _issuer(subpackets: tuple[Subpacket, ...], version: int) -> tuple[str, str]:
         match subpacket.kind:
             case SubpacketType.ISSUER:
                 if len(subpacket.body) != 8:
-                    raise MalformedPacketError("a signature's issuer has the wrong length")
+                    raise MalformedPacketError("a signature's issuer key ID has the wrong length")
                 key_id = subpacket.body.hex().upper()
             case SubpacketType.ISSUER_FINGERPRINT:
                 fingerprint = _fingerprint(subpacket.body, version)
@@ -225,7 +225,7 @@ def _issuer(subpackets: tuple[Subpacket, ...], version: int) -> tuple[str, str]:
 def _fingerprint(body: bytes, version: int) -> str:
     """Parse a fingerprint of the signature's version: 20 bytes up to version 4, and 32 bytes after that."""
     if len(body) != (33 if version > 4 else 21) or body[0] != version:
-        raise MalformedPacketError(f"a signature's issuer fingerprint is not one of version {version}")
+        raise MalformedPacketError(f"a signature's issuer is not a valid version {version} fingerprint")
     return body[1:].hex().upper()
 
 
@@ -256,14 +256,14 @@ def why_unread(signature: SignaturePacket) -> str:
     if signature.version > 4 and signature.key_id:
         return ""
     if signature.version != 4:
-        return f"a signature of version {signature.version} is not read"
+        return f"version {signature.version} signatures are not supported"
     if signature.digest not in _DIGESTS_READ:
-        return f"a signature over a {signature.digest} digest is not read"
+        return f"signatures that use {signature.digest} are not supported"
     if signature.public_key_algorithm not in _ALGORITHMS_READ:
-        return f"a signature of algorithm {signature.public_key_algorithm} is not read"
+        return f"signatures that use public key algorithm {signature.public_key_algorithm} are not supported"
     for subpacket in signature.subpackets:
         if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE and subpacket.body[:1] != b"\x04":
-            return "a signature that holds one of another version is not read"
+            return "embedded signatures other than version 4 are not supported"
         if subpacket.critical and subpacket.hashed and subpacket.kind not in _CRITICAL_KNOWN:
-            return f"a signature with an unknown critical subpacket ({subpacket.kind}) is not read"
+            return f"signatures with an unknown critical subpacket ({subpacket.kind}) are not supported"
     return ""

@@ -70,7 +70,7 @@ def read_subpackets(area: bytes, *, hashed: bool) -> Iterator[Subpacket]:
         else:
             length, start = number_at(area, position + 1, 4), position + 5
         if length == 0 or start + length > len(area):
-            raise MalformedPacketError("a signature's subpacket is empty or cut short")
+            raise MalformedPacketError("a signature subpacket is empty or truncated")
         yield Subpacket(
             kind=area[start] & 0x7F,
             hashed=hashed,
@@ -84,20 +84,20 @@ def require_well_formed(subpackets: tuple[Subpacket, ...]) -> None:
     """Raise MalformedPacketError for subpackets that gpg tolerates but Terraform or OpenTofu rejects."""
     for subpacket in subpackets:
         if subpacket.hashed and not _has_its_length(subpacket):
-            raise MalformedPacketError(f"a signature's subpacket {subpacket.kind} has the wrong length")
+            raise MalformedPacketError(f"signature subpacket {subpacket.kind} has the wrong length")
         if _is_disputed(subpacket):
             raise MalformedPacketError(
-                f"a signature's subpacket {subpacket.kind} makes one of the clients alone pass over it"
+                f"Terraform and OpenTofu disagree on whether to accept signature subpacket {subpacket.kind}"
             )
     if not any(subpacket.hashed and subpacket.kind == SubpacketType.CREATED for subpacket in subpackets):
-        raise MalformedPacketError("a signature does not say when it was made")
+        raise MalformedPacketError("a signature has no creation time")
     embedded = [subpacket.body for subpacket in subpackets if subpacket.kind == SubpacketType.EMBEDDED_SIGNATURE]
     if len(embedded) > 1:
-        raise MalformedPacketError("a signature holds several others")
+        raise MalformedPacketError("a signature has more than one embedded signature")
     for body in embedded:
         # Do not recurse, because embedded signatures can be nested arbitrarily deep.
         if len(body) < 2 or (body[0] == 4 and body[1] != _BACK_SIGNATURE):
-            raise MalformedPacketError("a signature holds another one of the wrong type")
+            raise MalformedPacketError("an embedded signature has the wrong type")
 
 
 def _is_disputed(subpacket: Subpacket) -> bool:

@@ -21,7 +21,7 @@ from lockwarden.core.values.errors import InputError, ToolError
 from lockwarden.core.values.printable import reveal
 
 SSH_KEYGEN: Final = "ssh-keygen"
-INSTALL_HINT: Final = "install OpenSSH 8.1 or newer, and see that `ssh-keygen` is on the PATH"
+INSTALL_HINT: Final = "install OpenSSH 8.1 or newer and make sure `ssh-keygen` is on your PATH"
 _SECONDS: Final = 300
 """Long enough for the user to find a security key."""
 _KEPT: Final = (
@@ -57,7 +57,7 @@ def sign(
         text = _run([str(program), "-Y", "sign", "-n", namespace, "-f", str(key_path)], document, environ, on_terminal)
     signature = read_ssh_signature(text)
     if signature.namespace != namespace or not is_good_ssh(signature, document):
-        raise ToolError(f"what {program} made is no good signature over the document", hint=INSTALL_HINT)
+        raise ToolError(f"{program} produced an invalid signature", hint=INSTALL_HINT)
     return text, signature
 
 
@@ -72,8 +72,9 @@ def _key_file(key: str, stack: contextlib.ExitStack) -> Path:
     path = Path(os.path.abspath(key))  # noqa: PTH100 - do not resolve symlinks
     if not key.strip() or "\0" in key or not path.is_file():
         raise InputError(
-            f"there is no key {reveal(key)[:_SHOWN]} to sign with",
-            hint="name the file of an SSH key with --key, or set git's user.signingkey with gpg.format = ssh",
+            f"signing key not found: {reveal(key)[:_SHOWN]}",
+            hint="pass an SSH key file with `--key`, or set `user.signingkey` and `gpg.format = ssh` in your Git "
+            "config",
         )
     return path
 
@@ -98,16 +99,16 @@ def _run(command: list[str], document: bytes, environ: Mapping[str, str], on_ter
             stdout, stderr = process.communicate(document, timeout=_SECONDS)
         except subprocess.TimeoutExpired as error:
             process.kill()
-            raise ToolError(f"ssh-keygen needed more than {_SECONDS} seconds", hint="try it again") from error
+            raise ToolError(f"ssh-keygen timed out after {_SECONDS} seconds", hint="run the command again") from error
         except BaseException:  # including KeyboardInterrupt, so that the child is never orphaned
             process.kill()
             raise
     text = stdout.decode("ascii", "replace")
     if process.returncode != 0 or not text.startswith(BEGIN):
         raise InputError(
-            f"ssh-keygen did not sign{_words(stderr)}",
-            hint="see that the key's private half is there or in the agent (ssh-add -l), and that its passphrase can"
-            " be asked for",
+            f"ssh-keygen failed to sign{_words(stderr)}",
+            hint="check that the private key exists or is in the agent (`ssh-add -l`), and that ssh-keygen can "
+            "prompt for its passphrase",
         )
     return text
 

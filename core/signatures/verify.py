@@ -139,9 +139,9 @@ class SignatureVerifier:
 
     def _read(self, document: bytes, signature: bytes) -> DetachedSignatures:
         if len(signature) > self._limits.signature_bytes:
-            return DetachedSignatures(defect=f"it is larger than {self._limits.signature_bytes} bytes")
+            return DetachedSignatures(defect=f"the signature is larger than {self._limits.signature_bytes} bytes")
         if len(document) > self._limits.document_bytes:
-            return DetachedSignatures(defect=f"the document is larger than {self._limits.document_bytes} bytes")
+            return DetachedSignatures(defect=f"the signed document is larger than {self._limits.document_bytes} bytes")
         return read_detached(signature)
 
     def _judgements(self, job: _Job, offered: tuple[str, ...]) -> Iterator[KeyJudgement]:
@@ -163,7 +163,7 @@ class SignatureVerifier:
 
     def _judgement(self, job: _Job, position: int, armor: str) -> KeyJudgement:
         if position >= self._limits.blocks:
-            return _undecodable(position, f"more than {self._limits.blocks} keys are offered")
+            return _undecodable(position, f"the release lists more than {self._limits.blocks} signing keys")
         block = self._read_block(armor, job)
         if block.defect:
             return _undecodable(position, block.defect)

@@ -23,7 +23,7 @@ MAX_LENGTH: Final = 1024
 
 _HTTPS_PORT: Final = 443
 _MAX_PORT: Final = 65535
-_FORM: Final = "an address looks like registry.opentofu.org/hashicorp/aws: hostname/namespace/type"
+_FORM: Final = "use HOSTNAME/NAMESPACE/TYPE, for example registry.opentofu.org/hashicorp/aws"
 
 
 class Hostname(Struct, frozen=True, eq=False):
@@ -42,14 +42,14 @@ class Hostname(Struct, frozen=True, eq=False):
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
-                f"a hostname of {len(text)} characters is too long; the limit is {MAX_LENGTH}", hint=_FORM
+                f"the hostname is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_FORM
             )
         name, colon, port = text.partition(":")
         suffix = _port_suffix(text, name, port) if colon else ""
         try:
             ascii_name, display_name = _normalised_host(name)
         except DomainNameError as error:
-            raise InvalidAddressError(f"“{text}” is not a hostname: {error}", hint=_FORM) from error
+            raise InvalidAddressError(f"invalid hostname “{text}”: {error}", hint=_FORM) from error
         return cls(ascii_name + suffix, display_name + suffix)
 
     def __eq__(self, other: object) -> bool:
@@ -71,12 +71,10 @@ def _port_suffix(text: str, name: str, port: str) -> str:
     digits = port.lstrip("0")
     if not (port.isascii() and port.isdigit()):
         if name.lower() in ("http", "https"):
-            raise InvalidAddressError(
-                f"“{text}” is a full URL; only a hostname and an optional port are needed", hint=_FORM
-            )
-        raise InvalidAddressError(f"“{text}” is not a hostname: its port is not a decimal number", hint=_FORM)
+            raise InvalidAddressError(f"expected a hostname with an optional port, but “{text}” is a URL", hint=_FORM)
+        raise InvalidAddressError(f"invalid hostname “{text}”: the port must be a number", hint=_FORM)
     if len(digits) > len(str(_MAX_PORT)) or int(port or "0") > _MAX_PORT:
-        raise InvalidAddressError(f"“{text}” is not a hostname: its port is above {_MAX_PORT}", hint=_FORM)
+        raise InvalidAddressError(f"invalid hostname “{text}”: the port must not exceed {_MAX_PORT}", hint=_FORM)
     return "" if int(port) == _HTTPS_PORT else f":{int(port)}"
 
 
@@ -86,9 +84,9 @@ def _normalised_host(name: str) -> tuple[str, str]:
         labels.pop()
     for label in labels:
         if not label:
-            raise DomainNameError("a part of it is empty")
+            raise DomainNameError("a dot-separated label is empty")
         if label.startswith("xn--"):
-            raise DomainNameError(f"“{label}” is punycode; write it with the letters that it stands for")
+            raise DomainNameError(f"“{label}” must be written in Unicode, not punycode")
     return normalised_name(name)
 
 
@@ -107,11 +105,14 @@ class ProviderAddress(Struct, frozen=True):
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
-                f"a provider address of {len(text)} characters is too long; the limit is {MAX_LENGTH}", hint=_FORM
+                f"the provider address is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_FORM
             )
         parts = text.split("/")
         if len(parts) > 3 or "" in parts:
-            raise InvalidAddressError(f"“{text}” is not a provider address: it needs one to three parts", hint=_FORM)
+            raise InvalidAddressError(
+                f"invalid provider address “{text}”: expected one to three non-empty parts separated by slashes",
+                hint=_FORM,
+            )
         type_name = _part(text, "type", parts[-1])
         if len(parts) == 1:
             return cls(Hostname.parse(default_registry), DEFAULT_NAMESPACE, type_name)
@@ -120,7 +121,8 @@ class ProviderAddress(Struct, frozen=True):
         hostname = Hostname.parse(parts[0] if len(parts) == 3 else default_registry)
         if legacy and hostname.ascii != Hostname.parse(default_registry).ascii:
             raise InvalidAddressError(
-                f"“{text}” is not a provider address: the namespace “-” exists only on {default_registry}", hint=_FORM
+                f"invalid provider address “{text}”: the legacy namespace “-” is allowed only on {default_registry}",
+                hint=_FORM,
             )
         _refuse_redundant_prefix(text, type_name, hostname)
         return cls(hostname, namespace, type_name)
@@ -152,15 +154,15 @@ class ProviderAddress(Struct, frozen=True):
 def _part(text: str, what: str, part: str, *, allow_underscores: bool = False) -> str:
     if "." in part or "--" in part:
         raise InvalidAddressError(
-            f"“{text}” is not a provider address: its {what} must have no dots and no double dashes", hint=_FORM
+            f"invalid provider address “{text}”: the {what} must not contain dots or consecutive dashes", hint=_FORM
         )
     try:
         display = normalised_name(part, allow_underscores=allow_underscores)[1]
     except DomainNameError as error:
-        raise InvalidAddressError(f"“{text}” is not a provider address: its {what}: {error}", hint=_FORM) from error
+        raise InvalidAddressError(f"invalid {what} in provider address “{text}”: {error}", hint=_FORM) from error
     if "." in display or "--" in display:
         raise InvalidAddressError(
-            f"“{text}” is not a provider address: its {what} must have no dots and no double dashes", hint=_FORM
+            f"invalid provider address “{text}”: the {what} must not contain dots or consecutive dashes", hint=_FORM
         )
     return display
 
@@ -173,10 +175,10 @@ def _refuse_redundant_prefix(text: str, type_name: str, hostname: Hostname) -> N
             continue
         unprefixed = type_name.removeprefix(f"{prefix}provider-")
         hint = (
-            f"leave the prefix out: {unprefixed}"
+            f"remove the prefix and use `{unprefixed}`"
             if unprefixed != type_name
-            else "the owner of the provider has to rename it"
+            else "ask the provider's publisher to rename it"
         )
         raise InvalidAddressError(
-            f"“{text}” is not a provider address: its type must not start with “{prefix}”", hint=hint
+            f"invalid provider address “{text}”: the type must not start with “{prefix}”", hint=hint
         )

@@ -20,7 +20,7 @@ _TERM: Final = re.compile(
     rf"(?P<operator>[!=<>~]*)(?P<space> ?)(?P<numbers>[0-9]+(?:\.[0-9]+)*)"
     rf"(?:-(?P<prerelease>{_EXTRA}))?(?:\+(?P<metadata>{_EXTRA}))?"
 )
-_HINT: Final = "constraints look like ~> 1.2 or >= 1.0.0, < 2.0.0"
+_HINT: Final = "use a constraint such as `~> 1.2` or `>= 1.0.0, < 2.0.0`"
 
 
 class Operator(StrEnum):
@@ -99,7 +99,7 @@ class VersionConstraints(Struct, frozen=True):
         """Parse comma-separated terms, allowing an empty string or a trailing comma. Raises InvalidVersionError."""
         if len(text) > MAX_LENGTH:
             raise InvalidVersionError(
-                f"version constraints of {len(text)} characters are too long; the limit is {MAX_LENGTH}", hint=_HINT
+                f"the version constraints are too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_HINT
             )
         stripped = text.strip()
         if not stripped:
@@ -128,17 +128,17 @@ class VersionConstraints(Struct, frozen=True):
 def _parse_term(text: str) -> Term:
     match = _TERM.fullmatch(text)
     if match is None:
-        raise InvalidVersionError(f"“{text}” is not a version constraint", hint=_HINT)
+        raise InvalidVersionError(f"invalid version constraint “{text}”", hint=_HINT)
     numbers = [parse_number(number) for number in match["numbers"].split(".")]
     if len(numbers) > _NUMBERS:
-        raise InvalidVersionError(f"“{text}” is not a version constraint: it has too many numbers", hint=_HINT)
+        raise InvalidVersionError(f"invalid version constraint “{text}”: expected at most three numbers", hint=_HINT)
     symbol = match["operator"]
     if symbol == "~>":
         operator = Operator.PATCHES if len(numbers) == _NUMBERS else Operator.MINORS
     elif symbol in _SIGNS:
         operator = _SIGNS[symbol]
     else:
-        raise InvalidVersionError(f"“{text}” is not a version constraint: no operator “{symbol}”", hint=_HINT)
+        raise InvalidVersionError(f"invalid version constraint “{text}”: unknown operator “{symbol}”", hint=_HINT)
     major, minor, patch = (*numbers, 0, 0)[:_NUMBERS]
     return Term(operator, Version(major, minor, patch, match["prerelease"] or "", match["metadata"] or ""))
 

@@ -34,19 +34,19 @@ def normalised_name(text: str, *, allow_underscores: bool = False) -> tuple[str,
         raise DomainNameError("leading and trailing underscores are not allowed")
     labels = mapped.split(".")
     if not any(labels):
-        raise DomainNameError("it is empty")
+        raise DomainNameError("the name is empty")
     last = len(labels) - 1
     for index, label in enumerate(labels):
         if label:
             _check_label(label)
         elif index != last:
-            raise DomainNameError("a part of it is empty")
+            raise DomainNameError("a dot-separated label is empty")
     if any(not label.isascii() for label in labels):
         _check_bidi(labels)
     return ".".join(_to_ascii(label) for label in labels), mapped
 
 
-_ONLY: Final = "only letters, digits and dashes are allowed, and no dash at either end"
+_ONLY: Final = "only letters, digits and dashes are allowed, without leading or trailing dashes"
 
 
 def _mapped(text: str) -> str:
@@ -64,17 +64,17 @@ def _mapped(text: str) -> str:
 
 def _check_label(label: str) -> None:
     if len(label) > _MAX_LABEL and not label.isascii():
-        raise DomainNameError(f"a part of it is longer than {_MAX_LABEL} characters")
+        raise DomainNameError(f"a dot-separated label is longer than {_MAX_LABEL} characters")
     if label.startswith(_ACE):
-        raise DomainNameError("punycode is not accepted; write it with the letters that it stands for")
+        raise DomainNameError("the name must be written in Unicode, not punycode")
     if label[0] == "-" or label[-1] == "-" or label.encode()[2:4] == b"--":
         raise DomainNameError(_ONLY)
     if label.isascii():
         return
     if unicodedata.category(label[0]).startswith("M"):
-        raise DomainNameError("it starts with a combining mark")
+        raise DomainNameError("the name starts with a combining mark")
     if not all(_joiner_allowed(label, index) for index, char in enumerate(label) if char in "\u200c\u200d"):
-        raise DomainNameError("it has a joiner where none may be")
+        raise DomainNameError("the name contains a misplaced zero-width joiner or non-joiner")
 
 
 def _joiner_allowed(label: str, index: int) -> bool:
@@ -91,7 +91,7 @@ def _check_bidi(labels: list[str]) -> None:
         for label in filter(None, labels):
             idna.check_bidi(label, check_ltr=True)
     except idna.IDNAError as error:
-        raise DomainNameError("it mixes writing directions") from error
+        raise DomainNameError("the name mixes left-to-right and right-to-left text") from error
 
 
 def _to_ascii(label: str) -> str:

@@ -155,14 +155,14 @@ class Stage(LabelledEnum):
     """The step at which querying a source failed."""
 
     DISCOVERY = "service discovery", "service discovery"
-    VERSIONS = "list of versions", "list of versions"
+    VERSIONS = "list of versions", "version list"
     METADATA = "package metadata", "package metadata"
     SUMS = "SHA256SUMS", "SHA256SUMS"
     SIGNATURE = "signature", "signature"
     PACKAGE = "package", "package"
     INDEX = "mirror index", "mirror index"
     ARCHIVES = "mirror archives", "mirror archives"
-    FOLDER = "folder", "folder"
+    FOLDER = "folder", "directory"
     CREDENTIALS = "credentials", "credentials"
 
 

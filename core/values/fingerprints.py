@@ -18,7 +18,7 @@ _GROUPS: Final = LatePattern(r"[0-9A-Fa-f]{4}(?: {1,2}[0-9A-Fa-f]{4})+")
 """Groups of four digits, as the TUI shows them. GnuPG puts two spaces in the middle."""
 _DIGITS: Final = LatePattern(r"(?:0[xX])?(?P<digits>[0-9A-Fa-f]+)")
 _SHOWN: Final = 100
-_WHERE: Final = Hint("write the full fingerprint; lockwarden keys prints it", Action.SHOW_FINGERPRINT)
+_WHERE: Final = Hint("use the full fingerprint shown by `lockwarden keys`", Action.SHOW_FINGERPRINT)
 
 
 def read_fingerprint(text: str, *, known: Iterable[str] = ()) -> str:
@@ -30,7 +30,7 @@ def read_fingerprint(text: str, *, known: Iterable[str] = ()) -> str:
     if match is None:
         excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
         raise InvalidFingerprintError(
-            f"“{excerpt}” is not a key's fingerprint, which has 40 or 64 hexadecimal digits", hint=_WHERE
+            f"invalid key fingerprint “{excerpt}”: expected 40 or 64 hexadecimal digits", hint=_WHERE
         )
     digits = match["digits"].upper()
     if len(digits) in _LENGTHS:
@@ -40,10 +40,10 @@ def read_fingerprint(text: str, *, known: Iterable[str] = ()) -> str:
 
 def _what_it_is(digits: str) -> str:
     if len(digits) in _KEY_ID_LENGTHS:
-        return f"{digits} is a key ID of {len(digits)} digits, and other keys can have the same one"
+        return f"{digits} is a key ID, not a fingerprint. Different keys can share the same {len(digits)}-digit ID"
     if len(digits) == _VERSION_3_DIGITS:
-        return f"{digits} is the fingerprint of a version 3 key, an MD5 that other keys can have too"
-    return f"a fingerprint has 40 or 64 hexadecimal digits, and this has {len(digits)}"
+        return f"{digits} looks like a version 3 (MD5) fingerprint, which can be forged"
+    return f"invalid key fingerprint: expected 40 or 64 hexadecimal digits, found {len(digits)}"
 
 
 def _to_write(digits: str, known: Iterable[str]) -> str:
@@ -51,7 +51,7 @@ def _to_write(digits: str, known: Iterable[str]) -> str:
     if len(digits) in _KEY_ID_LENGTHS:
         matches = {fingerprint for fingerprint in known if _has_id(fingerprint, digits)}
         if len(matches) == 1:
-            return f"write the full fingerprint: {matches.pop()}"
+            return f"use the full fingerprint: {matches.pop()}"
     return _WHERE
 
 

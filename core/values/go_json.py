@@ -55,11 +55,11 @@ def read_json(body: bytes, into: type[_T], *, whole: bool = False) -> _T:
         with _ONE_AT_A_TIME:
             result = msgspec.convert(normalised, into)
     except msgspec.ValidationError as error:
-        raise BodyError(f"is not the JSON that was expected: {error}") from error
+        raise BodyError(f"has an unexpected JSON structure: {error}") from error
     except RecursionError as error:
-        raise BodyLimitError("is JSON that is nested too deep") from error
+        raise BodyLimitError("contains JSON that is nested too deeply") from error
     if normaliser.wrong:
-        raise BodyError("is not the JSON that was expected: what comes twice is of a wrong type the first time")
+        raise BodyError("has an unexpected JSON structure: a duplicate key has a value of the wrong type")
     return result
 
 
@@ -83,17 +83,17 @@ def _first_value(body: bytes, *, whole: bool) -> Any:
         raise BodyError("is a web page (HTML), not JSON")
     values = body.count(b",") + body.count(b"[") + body.count(b"{")
     if values > MAX_VALUES:
-        raise BodyLimitError(f"has about {values} values; the limit is {MAX_VALUES}")
+        raise BodyLimitError(f"has about {values} JSON values (the limit is {MAX_VALUES})")
     decoder = json.JSONDecoder(object_pairs_hook=_Members, parse_constant=_refuse_constant)
     try:
         value, end = decoder.raw_decode(text, start)
     except json.JSONDecodeError as error:
         location = f"line {error.lineno} column {error.colno}"
-        raise BodyError(f"is not JSON, or not all of it: {error.msg} at {location}") from error
+        raise BodyError(f"is not valid JSON: {error.msg} at {location}") from error
     except ValueError as error:  # an integer too long for Python to convert, or NaN or Infinity
-        raise BodyError(f"is not JSON that can be used: {error}") from error
+        raise BodyError(f"contains an unsupported JSON value: {error}") from error
     if whole and text[end:].strip(_BLANKS):
-        raise BodyError("has something behind the end of its JSON value")
+        raise BodyError("has unexpected data after the JSON value")
     return value
 
 

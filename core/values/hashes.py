@@ -37,8 +37,8 @@ class Hash(Struct, frozen=True, order=True):
         """
         if text.find(":") < 1:
             raise InvalidHashError(
-                f"“{text}” is not a hash: it must start with a scheme keyword followed by a colon",
-                hint="a hash looks like h1:… or zh:…",
+                f"invalid hash “{text}”: expected a scheme keyword followed by a colon",
+                hint="use a hash that starts with `h1:` or `zh:`",
             )
         return cls(text)
 
@@ -68,11 +68,11 @@ class Hash(Struct, frozen=True, order=True):
 def _flaw_of(text: str) -> str:
     scheme, _, value = text.partition(":")
     if scheme not in PREFERRED_SCHEMES:
-        return f"no client knows the scheme “{scheme}”, so this hash can never match"
+        return f"Terraform and OpenTofu do not support the scheme “{scheme}”, so this hash can never match"
     if scheme == ZH and not _ZH_VALUE.match(value):
-        return "a zh hash is 64 lower-case hexadecimal digits, so this one can never match"
+        return "malformed zh hash that can never match: expected 64 lower-case hexadecimal digits"
     if scheme == H1 and not _is_h1_value(value):
-        return "an h1 hash is 44 characters of padded standard base64, so this one can never match"
+        return "malformed h1 hash that can never match: expected 44 characters of padded standard base64"
     return ""
 
 
@@ -97,6 +97,6 @@ def h1_of_members(members: Iterable[tuple[bytes, bytes]]) -> Hash:
     listing = hashlib.sha256()
     for name, digest in sorted(members, key=lambda member: member[0]):
         if b"\n" in name:
-            raise ValueError("a file name with a line feed cannot be listed")
+            raise ValueError("cannot compute an h1 hash for a file name that contains a newline")
         listing.update(digest.hex().encode() + b"  " + name + b"\n")
     return Hash(f"{H1}:{base64.b64encode(listing.digest()).decode()}")

@@ -25,7 +25,7 @@ FolderOf = Callable[[str, Path], Path]
 
 _LOCAL_PREFIXES: Final = ("plugin-cache:", "installed:")
 _MIRRORS: Final = (
-    "write the https:// URL of a network mirror, oci://REGISTRY/{namespace}/{type} for an OCI mirror, or a folder"
+    "use an `https://` URL for a network mirror, `oci://REGISTRY/{namespace}/{type}` for an OCI mirror, or a directory"
 )
 
 _OF_PUNYCODE: Final = LatePattern(r"(?i:xn--)")
@@ -59,9 +59,9 @@ def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = folder_
     InputError without quoting the URL, which may contain a password.
     """
     if not text.strip() or "\0" in text or len(text) > MAX_LENGTH:
-        raise InputError("a mirror must be named by a text of at most a few thousand characters", hint=_MIRRORS)
+        raise InputError(f"a mirror location must have 1 to {MAX_LENGTH} characters and no NUL bytes", hint=_MIRRORS)
     if text == "direct" or text.startswith(_LOCAL_PREFIXES):
-        raise InputError(f"“{text.partition(':')[0]}” is no mirror", hint=_MIRRORS)
+        raise InputError(f"“{text.partition(':')[0]}” is not a mirror", hint=_MIRRORS)
     if match := SCHEME.match(text):
         scheme = match["scheme"].lower()
         if scheme == "oci":
@@ -70,8 +70,8 @@ def mirror_location(text: str, *, directory: Path, folder_of: FolderOf = folder_
     first = text.partition("/")[0]
     if first.startswith("~") or "@" in first or "." in first.strip("."):
         raise InputError(
-            "the mirror is neither a URL nor clearly a folder",
-            hint="write https:// before a host, / or ./ before a folder; a ~ is not replaced",
+            "cannot determine whether the mirror is a URL or a directory",
+            hint="start a URL with `https://` and a directory with `/` or `./` (`~` is not expanded)",
         )
     return str(folder_of(text, directory))
 
@@ -84,7 +84,7 @@ def why_no_client_asks(url: str) -> str:
     """
     host = urlsplit(url).netloc.rpartition("@")[2]
     if host.startswith("["):
-        return f"{host} is an IPv6 address, and they take names alone"
+        return f"{host} is an IPv6 address, but a hostname is required"
     name, colon, port = unquote(host).partition(":")
     try:
         Hostname.parse(_OF_PUNYCODE.sub("xn", f"{name.rstrip('.')}{colon}{port}"))
@@ -99,12 +99,12 @@ def network_mirror_location(text: str, scheme: str, insecure_hosts: frozenset[st
     Raises InputError without quoting the URL, which may contain a password.
     """
     if scheme not in {"https", "http"}:
-        raise InputError(f"“{scheme}://” does not stand for any kind of source", hint=forms)
+        raise InputError(f"unsupported source scheme “{scheme}://”", hint=forms)
     parts, host = _checked_url(text, forms)
     if scheme == "http" and not (is_loopback(parts.hostname or "") or is_named(host, insecure_hosts)):
         raise InputError(
-            f"the network mirror at {host} would be asked over plain HTTP, which anyone on the way can change",
-            hint="network mirrors speak https://, and the clients accept nothing else",
+            f"the network mirror at {host} uses plain HTTP, which can be tampered with in transit",
+            hint="use an `https://` URL, as Terraform and OpenTofu require",
         )
     return f"{scheme}://{host}{parts.path or '/'}"
 
@@ -114,8 +114,8 @@ def oci_mirror_location(template: str) -> str:
     _, at, registry = template.partition("/")[0].rpartition("@")
     if at:
         raise InputError(
-            f"the template of the OCI mirror at {registry} holds a user name or a password",
-            hint="leave it out and put the credentials into the CLI configuration: an oci_credentials block",
+            f"the OCI mirror template for {registry} contains a username or password",
+            hint="move the credentials to an `oci_credentials` block in the CLI configuration",
         )
     return f"oci://{UriTemplate.parse(f'oci://{template}').text}"
 
@@ -126,31 +126,31 @@ def _checked_url(text: str, forms: str) -> tuple[SplitResult, str]:
         parts = urlsplit(text)
         host = host_from(parts.netloc.rpartition("@")[2])
     except (ValueError, InvalidAddressError) as error:
-        raise InputError("the URL of the network mirror has no host name that could be used", hint=forms) from error
+        raise InputError("the network mirror URL has no valid hostname", hint=forms) from error
     if parts.username is not None or parts.password is not None:
         raise InputError(
-            f"the URL of the network mirror at {host} holds a user name or a password",
-            hint="leave it out and put the token into the CLI configuration: a credentials block for the host",
+            f"the network mirror URL for {host} contains a username or password",
+            hint=f'remove the credentials and put the token in a `credentials "{host}"` block in the CLI configuration',
         )
     if parts.query or parts.fragment or text.endswith(("?", "#")):
         raise InputError(
-            f"the URL of the network mirror at {host} has a query or a fragment, which the protocol does not know",
-            hint="leave out everything from the “?” or “#” on",
+            f"the network mirror URL for {host} must not have a query string or fragment",
+            hint="remove the `?` or `#` and everything after it",
         )
     # Check the original text, because urlsplit strips tabs and newlines.
     if any(char.isspace() or not char.isprintable() for char in text):
         raise InputError(
-            f"the URL of the network mirror at {host} has a space or a control character",
-            hint="leave it out; a space in the path is written %20",
+            f"the network mirror URL for {host} contains a space or control character",
+            hint="remove the character, or encode a space in the path as `%20`",
         )
     if parts.path and not parts.path.endswith("/"):
         raise InputError(
-            f"the URL of the network mirror at {host} does not end in a slash, so that the clients drop its last part",
-            hint=f"write https://{host}{parts.path}/",
+            f"the network mirror URL for {host} must end with a slash, or `init` will drop its last path segment",
+            hint=f"use https://{host}{parts.path}/",
         )
     if read_url(text) is None:
         raise InputError(
-            f"the URL of the network mirror at {host} is none that the clients can read",
-            hint="a % stands before two hexadecimal digits, and a % itself is written %25",
+            f"Terraform and OpenTofu cannot parse the network mirror URL for {host}",
+            hint="follow each `%` with two hexadecimal digits, and encode a literal `%` as `%25`",
         )
     return parts, host

@@ -29,7 +29,9 @@ _PATH: Final = LatePattern(rf"{_SEGMENT}(?:/{_SEGMENT})*")
 _TAG: Final = LatePattern(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,127}")
 _DIGITS: Final = {"sha256": 64, "sha384": 96, "sha512": 128}
 _HEXADECIMAL: Final = LatePattern(r"[0-9a-f]+")
-_FORM: Final = "a repository looks like registry.example.test/path/of/lower-case-names, without a scheme, tag or digest"
+_FORM: Final = (
+    "use REGISTRY/PATH with a lower-case path and no scheme, tag or digest, such as registry.example.test/acme/dns"
+)
 
 
 class OciRepository(Struct, frozen=True):
@@ -42,11 +44,11 @@ class OciRepository(Struct, frozen=True):
         """Parse `REGISTRY[:PORT]/PATH`. Raises InputError, whose message quotes the input."""
         domain, slash, path = text.partition("/")
         if not slash or len(text) > MAX_NAME:
-            raise InputError(f"“{text[:MAX_NAME]}” is not an OCI repository", hint=_FORM)
+            raise InputError(f"invalid OCI repository “{text[:MAX_NAME]}”", hint=_FORM)
         if not _is_registry(domain):
-            raise InputError(f"“{text}” is not an OCI repository: “{domain}” is not a registry's host", hint=_FORM)
+            raise InputError(f"invalid OCI repository “{text}”: “{domain}” is not a valid registry host", hint=_FORM)
         if not _PATH.fullmatch(path):
-            raise InputError(f"“{text}” is not an OCI repository: “{path}” is not a repository's path", hint=_FORM)
+            raise InputError(f"invalid OCI repository “{text}”: “{path}” is not a valid repository path", hint=_FORM)
         return cls(domain, path)
 
     @property

@@ -20,7 +20,7 @@ from lockwarden.core.values.oci_references import OciRepository
 SYMBOLS: Final = ("hostname", "namespace", "type")
 MAX_LENGTH: Final = 4_096
 _VARIABLE: Final = re.compile(r"\{(?P<name>[A-Za-z0-9_]*)\}")
-_FORM: Final = "write REGISTRY/PATH, in which {hostname}, {namespace} and {type} may stand"
+_FORM: Final = "use REGISTRY/PATH, with optional {hostname}, {namespace} and {type} placeholders"
 _PROBE: Final = ProviderAddress(
     Hostname("0probe0hostname0.test", "0probe0hostname0.test"), "0probe0namespace0", "0probe0type0"
 )
@@ -75,17 +75,19 @@ class UriTemplate(Struct, frozen=True):
         template = cls(text.removeprefix("oci://"))
         if template.text.endswith(":"):
             raise InputError(
-                f"the OCI repository template “{template.text}” ends in a colon with nothing behind it",
-                hint=f"write oci://{template.text.rstrip(':')}; the version's tag is added to it",
+                f"the OCI repository template “{template.text}” ends with a colon",
+                hint=f"use oci://{template.text.rstrip(':')} (the version tag is added automatically)",
             )
         if len(template.text) > MAX_LENGTH:
-            raise InputError(f"an OCI repository template of {len(text)} characters is too long", hint=_FORM)
+            raise InputError(f"the OCI repository template is too long ({len(text)} characters)", hint=_FORM)
         try:
             template.expand(_PROBE)
         except InputError as error:
             raise InputError(
-                f"the OCI repository template “{template.text}” leads to no repository: {_with_names(error.message)}",
-                hint=f"{_FORM}; ${{namespace}} is the form of the CLI configuration" if "$" in text else _FORM,
+                f"cannot use the OCI repository template “{template.text}”: {_with_names(error.message)}",
+                hint=f"{_FORM}. The `${{namespace}}` syntax is only for the CLI configuration"
+                if "$" in text
+                else _FORM,
             ) from error
         return template
 

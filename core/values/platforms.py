@@ -51,8 +51,8 @@ class Platform(Struct, frozen=True, order=True):
         os_name, separator, arch = text.partition("_")
         if not separator or "_" in arch or any(char in " \t\r\n" for char in text):
             raise InvalidPlatformError(
-                f"“{text}” is not a platform",
-                hint="write two words separated by an underscore, such as linux_amd64",
+                f"invalid platform “{text}”",
+                hint="use OS_ARCH, for example linux_amd64",
             )
         return cls(os_name, arch)
 
@@ -66,7 +66,7 @@ def read_platform(text: str) -> Platform:
     if not all(part.isascii() and part.isalnum() and part == part.lower() for part in (platform.os, platform.arch)):
         excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
         raise InvalidPlatformError(
-            f"“{excerpt}” is not a platform", hint="write it in small letters, such as linux_amd64"
+            f"invalid platform “{excerpt}”", hint="use lower-case OS_ARCH, for example linux_amd64"
         )
     return platform
 

@@ -13,7 +13,9 @@ from lockwarden.core.values.domain_names import DomainNameError, normalised_name
 from lockwarden.core.values.errors import InvalidAddressError
 
 WILDCARD: Final = "*"
-_FORM: Final = "a pattern looks like example.com/*/*, example.com/acme/* or acme/widget; an asterisk is a whole part"
+_FORM: Final = (
+    "use a pattern such as `example.com/*/*`, `example.com/acme/*` or `acme/widget`, where `*` replaces a whole part"
+)
 
 
 class ProviderPattern(Struct, frozen=True, eq=False):
@@ -34,20 +36,25 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         """
         if len(text) > MAX_LENGTH:
             raise InvalidAddressError(
-                f"a pattern of {len(text)} characters is too long; the limit is {MAX_LENGTH}", hint=_FORM
+                f"the provider pattern is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_FORM
             )
         parts = text.split("/")
         if len(parts) not in (2, 3):
-            raise InvalidAddressError(f"“{text}” is not a pattern: it needs two or three parts", hint=_FORM)
+            raise InvalidAddressError(
+                f"invalid provider pattern “{text}”: expected [HOSTNAME/]NAMESPACE/TYPE", hint=_FORM
+            )
         hostname = _hostname(parts[0]) if len(parts) == 3 else Hostname.parse(default_registry).ascii
         namespace = _name(text, "namespace", parts[-2], allow_underscores=True)
         type_name = _name(text, "type", parts[-1])
         if hostname == WILDCARD and not namespace == type_name == WILDCARD:
             raise InvalidAddressError(
-                f"“{text}” is not a pattern: a host of * needs * as namespace and as type", hint=_FORM
+                f"invalid provider pattern “{text}”: if the hostname is `*`, the namespace and type must also be `*`",
+                hint=_FORM,
             )
         if namespace == WILDCARD and type_name != WILDCARD:
-            raise InvalidAddressError(f"“{text}” is not a pattern: a namespace of * needs * as type", hint=_FORM)
+            raise InvalidAddressError(
+                f"invalid provider pattern “{text}”: if the namespace is `*`, the type must also be `*`", hint=_FORM
+            )
         return cls(hostname, namespace, type_name, text)
 
     @classmethod
@@ -113,11 +120,11 @@ def _name(pattern: str, what: str, part: str, *, allow_underscores: bool = False
     try:
         name = normalised_name(part, allow_underscores=allow_underscores)[1] if part else ""
     except DomainNameError as error:
-        raise InvalidAddressError(
-            f"“{pattern}” is not a pattern: its {what} must be a name or *: {error}", hint=_FORM
-        ) from error
+        raise InvalidAddressError(f"invalid {what} in provider pattern “{pattern}”: {error}", hint=_FORM) from error
     if not name or any(forbidden in name or forbidden in part for forbidden in (".", "--")):
         raise InvalidAddressError(
-            f"“{pattern}” is not a pattern: its {what} must be a name without dots and double dashes, or *", hint=_FORM
+            f"invalid provider pattern “{pattern}”: the {what} must be `*` or a name without dots or "
+            "consecutive dashes",
+            hint=_FORM,
         )
     return name

@@ -23,9 +23,8 @@ _PEM: Final = LatePattern(
 _TIME: Final = LatePattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 _SHOWN: Final = 100
 _HOW: Final = {
-    SignatureScheme.COSIGN_KEY: "sha256: and the 64 digits of the SHA-256 of the key's DER form; to see it:"
-    " openssl pkey -pubin -in FILE -outform DER | sha256sum",
-    SignatureScheme.SSHSIG: "SHA256: and 43 characters, as ssh-keygen -l prints it",
+    SignatureScheme.COSIGN_KEY: "`sha256:` followed by the digest from `openssl pkey -pubin -in FILE -outform DER | sha256sum`",
+    SignatureScheme.SSHSIG: "the `SHA256:…` fingerprint printed by `ssh-keygen -l -f FILE`",
 }
 
 
@@ -35,7 +34,7 @@ def read_key_name(text: str, scheme: SignatureScheme) -> str:
     if pattern.fullmatch(text):
         return text
     excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
-    raise InvalidFingerprintError(f"“{excerpt}” is not the fingerprint of a {scheme} key", hint=f"write {_HOW[scheme]}")
+    raise InvalidFingerprintError(f"invalid {scheme} fingerprint “{excerpt}”", hint=f"use {_HOW[scheme]}")
 
 
 def spki_of(data: bytes) -> bytes:
@@ -45,19 +44,19 @@ def spki_of(data: bytes) -> bytes:
     """
     match = _PEM.match(data) if len(data) <= MAX_KEY_FILE else None
     if match is None:
-        raise InputError("it is no file with one public key in PEM form", hint=_EXPORT)
+        raise InputError("expected a PEM file with exactly one public key", hint=_EXPORT)
     kind = match[1].decode("ascii")
     if "PRIVATE" in kind:
-        raise InputError("it holds a private key, which nobody but its owner should have", hint=_EXPORT)
+        raise InputError("the file contains a private key, which must not be shared", hint=_EXPORT)
     if kind != "PUBLIC KEY":
-        raise InputError(f"it holds a {kind.lower()} and not a public key", hint=_EXPORT)
+        raise InputError(f"expected a public key, found a {kind.lower()}", hint=_EXPORT)
     try:
         return base64.b64decode(b"".join(match[2].split()), validate=True)
     except binascii.Error as error:
-        raise InputError("its base64 is broken", hint=_EXPORT) from error
+        raise InputError("the PEM file contains invalid base64", hint=_EXPORT) from error
 
 
-_EXPORT: Final = "export it again: it begins with -----BEGIN PUBLIC KEY-----"
+_EXPORT: Final = "export the public key in PEM format, which starts with `-----BEGIN PUBLIC KEY-----`"
 
 
 def fingerprint_of(spki: bytes) -> str:
@@ -73,4 +72,4 @@ def read_time(text: str) -> datetime:
     except (ValueError, OverflowError):
         pass
     excerpt = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
-    raise InputError(f"“{excerpt}” is not a time", hint="write it in UTC, such as 2027-12-31T00:00:00Z")
+    raise InputError(f"invalid timestamp “{excerpt}”", hint="use a UTC timestamp such as 2027-12-31T00:00:00Z")

@@ -54,4 +54,4 @@ class Secret:
         return self
 
     def __reduce_ex__(self, _: object) -> NoReturn:
-        raise TypeError("a secret cannot be written anywhere")
+        raise TypeError("a secret cannot be pickled")

@@ -45,21 +45,21 @@ class EvidenceState(LabelledEnum):
     """The result of verifying a non-GPG signature."""
 
     GOOD = "good", "good"
-    NO_KNOWN_KEY = "no known key", "no known key"
+    NO_KNOWN_KEY = "no known key", "unknown key"
     """The signature does not verify with any key in the policy."""
     BAD = "bad signature", "bad signature"
     """The signature does not verify with the key it claims to be from."""
     MALFORMED = "malformed", "malformed"
     UNSUPPORTED = "unsupported", "unsupported"
-    SOMETHING_ELSE = "of something else", "of something else"
+    SOMETHING_ELSE = "of something else", "for different content"
     """The signature is valid, but does not cover the document it is attached to."""
     KEY_EXPIRED = "key expired", "key expired"
     KEY_NOT_YET_VALID = "key not yet valid", "key not yet valid"
     KEY_REVOKED = "key revoked", "key revoked"
-    CERTIFICATE_NOT_VALID = "certificate not valid at signing", "certificate not valid at signing"
+    CERTIFICATE_NOT_VALID = "certificate not valid at signing", "certificate not valid at signing time"
     IDENTITY_MISMATCH = "identity mismatch", "identity mismatch"
-    LOG_PROOF_MISSING = "log proof missing", "log proof missing"
-    LOG_UNKNOWN = "log unknown", "log unknown"
+    LOG_PROOF_MISSING = "log proof missing", "transparency log proof missing"
+    LOG_UNKNOWN = "log unknown", "unknown transparency log"
 
 
 class LogState(LabelledEnum):

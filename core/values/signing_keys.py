@@ -14,7 +14,7 @@ from msgspec import Struct
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.labels import LabelledEnum
 
-DOES_NOT_FIT: Final = "it does not fit this document"
+DOES_NOT_FIT: Final = "the signature does not match the document"
 
 
 class SignatureState(LabelledEnum):
@@ -34,8 +34,8 @@ class SignatureState(LabelledEnum):
     """The issuer key is present, but the signature is not valid for this document."""
     UNKNOWN_ISSUER = "unknown issuer", "unknown issuer"
     """The issuer is not a signing key in this block. `init` tries the next block."""
-    UNDECODABLE_KEY = "undecodable key", "undecodable key"
-    UNDECODABLE_SIGNATURE = "undecodable signature", "undecodable signature"
+    UNDECODABLE_KEY = "undecodable key", "unreadable key"
+    UNDECODABLE_SIGNATURE = "undecodable signature", "unreadable signature"
 
 
 class KeyState(LabelledEnum):
@@ -182,7 +182,7 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
     """
     if not report.judgements:
         kind = ConclusionKind.SKIPPED if settings.takes_unsigned(host) else ConclusionKind.REFUSED
-        return Conclusion(kind=kind, reason="the registry offers no signing key")
+        return Conclusion(kind=kind, reason="the registry lists no signing key")
     expired: KeyJudgement | None = None
     for evaluation in report.judgements:
         match _step(evaluation.client_state, settings.client):
@@ -198,9 +198,15 @@ def conclude(report: SignatureReport, *, host: str, settings: ClientSettings) ->
             case never:
                 assert_never(never)
     if expired is None:
-        return Conclusion(kind=ConclusionKind.REFUSED, reason="no offered key made the signature (unknown issuer)")
+        return Conclusion(
+            kind=ConclusionKind.REFUSED,
+            reason="the signature was not made by any of the registry's keys (unknown issuer)",
+        )
     if settings.enforce_expiration:
-        return Conclusion(kind=ConclusionKind.REFUSED, reason=f"nothing but an {expired.client_state.label} verifies")
+        return Conclusion(
+            kind=ConclusionKind.REFUSED,
+            reason=f"{expired.client_state.label}, and `OPENTOFU_ENFORCE_GPG_EXPIRATION` is enabled",
+        )
     return Conclusion(kind=ConclusionKind.ACCEPTED, key_id=expired.key_id, expired=True)
 
 
@@ -236,4 +242,4 @@ def _step(state: SignatureState, client: Client) -> _Step:
 
 def _refusal(judgement: KeyJudgement) -> str:
     detail = f" ({judgement.detail})" if judgement.detail else ""
-    return f"key {judgement.position + 1} of those offered ends the search: {judgement.client_state.label}{detail}"
+    return f"verification stops at the registry's key {judgement.position + 1}: {judgement.client_state.label}{detail}"

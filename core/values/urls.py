@@ -35,12 +35,12 @@ _REMEMBERED: Final = 128
 _HTTPS_PORT: Final = 443
 _LAST_PORT: Final = 65_535
 _SHOWN: Final = 300
-_USER_INFORMATION: Final = "it holds a user name or a password"
-_PLAIN: Final = "it is plain http"
-_ASK: Final = "ask who runs the server that answered so"
+_USER_INFORMATION: Final = "the URL contains a username or password"
+_PLAIN: Final = "plain HTTP is not allowed"
+_ASK: Final = "report this to the server's administrator"
 _HINTS: Final = {
-    _USER_INFORMATION: "take it out of the URL; a token goes into a credentials block of the CLI configuration",
-    _PLAIN: Hint("only https is used; plain http needs a loopback address or --insecure-http", Action.ALLOW_HTTP),
+    _USER_INFORMATION: "remove the credentials from the URL and put the token in a `credentials` block in the CLI configuration",
+    _PLAIN: Hint("use HTTPS, or allow plain HTTP for this host with `--insecure-http`", Action.ALLOW_HTTP),
 }
 _ESCAPED_BY_GO: Final = {b"\\": b"%5C", b"^": b"%5E", b"|": b"%7C"}
 _IPAddress = ipaddress.IPv4Address | ipaddress.IPv6Address
@@ -65,7 +65,7 @@ def redacted(url: str | httpx.URL) -> str:
         if any(mark in text for mark in _NOT_YET_SHOWN):
             text = str(parsed.copy_with(username=None, password=None, query=None, fragment=None))
     except (httpx.InvalidURL, UnicodeError):
-        return "a URL that cannot be read"
+        return "(invalid URL)"
     return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"
 
 
@@ -78,7 +78,7 @@ def readable(url: str | httpx.URL) -> httpx.URL:
         parsed = _read(url) if isinstance(url, str) else url
         _ = parsed.host, parsed.raw_host
     except UnicodeError as error:
-        raise httpx.InvalidURL("its host is no host name") from error
+        raise httpx.InvalidURL("invalid hostname") from error
     return _as_go_sends(parsed)
 
 
@@ -112,9 +112,11 @@ def host_from(text: str) -> str:
     try:
         host = f"[{ipaddress.IPv6Address(match['host'])}]" if literal else match["host"]
     except ValueError as error:
-        raise InvalidAddressError(f"“{text}” is not a hostname: “{match['host']}” is no IPv6 address") from error
+        raise InvalidAddressError(
+            f"invalid hostname “{text}”: “{match['host']}” is not a valid IPv6 address"
+        ) from error
     if port > _LAST_PORT:
-        raise InvalidAddressError(f"“{text}” is not a hostname: its port is above {_LAST_PORT}")
+        raise InvalidAddressError(f"invalid hostname “{text}”: the port must not exceed {_LAST_PORT}")
     return _with_port(host, port)
 
 
@@ -152,7 +154,7 @@ def resolved(base: str, reference: str, *, stage: Stage, by_operator: bool = Fal
     """
     if len(reference) > LONGEST_URL:
         raise BadAnswerError(
-            f"the answer names a URL of {len(reference)} characters, the limit is {LONGEST_URL}",
+            f"a URL in the response is too long ({len(reference)} characters, the limit is {LONGEST_URL})",
             stage=stage,
             code=ProblemCode.URL_REFUSED,
             hint=_ASK,
@@ -161,21 +163,20 @@ def resolved(base: str, reference: str, *, stage: Stage, by_operator: bool = Fal
 
     try:
         if reference and read_url(reference) is None:
-            raise httpx.InvalidURL("the clients cannot read it")
+            raise httpx.InvalidURL("Terraform and OpenTofu cannot parse this URL")
         origin = readable(base)
         target = readable(joined(origin, reference))
         target = target.copy_with(fragment=None) if "#" in str(target) else target
     except (httpx.InvalidURL, ValueError) as error:
         raise BadAnswerError(
-            "the answer names something that is no URL", stage=stage, code=ProblemCode.URL_REFUSED, hint=_ASK
+            "the response contains an invalid URL", stage=stage, code=ProblemCode.URL_REFUSED, hint=_ASK
         ) from error
     if not by_operator and is_inside(target.host) and not is_inside(origin.host):
         raise BadAnswerError(
-            f"{host_of(origin)} names {redacted(target)}, which is an address inside this machine or its network link",
+            f"refusing to follow a link from {host_of(origin)} to a local or link-local address: {redacted(target)}",
             stage=stage,
             code=ProblemCode.URL_REFUSED,
-            hint="a server's word leads nowhere inside; where that is meant, name the address yourself, in a host block"
-            " of the CLI configuration or as a mirror",
+            hint="if this is intended, configure the address as a mirror or in a `host` block in the CLI configuration",
         )
     return str(target)
 
@@ -185,37 +186,37 @@ def first_url(text: str, *, stage: Stage, insecure_hosts: frozenset[str]) -> htt
     import httpx
 
     if len(text) > LONGEST_URL:
-        reason = f"it has {len(text)} characters, the limit is {LONGEST_URL}"
+        reason = f"the URL is too long ({len(text)} characters, the limit is {LONGEST_URL})"
     else:
         try:
             if read_url(text) is None:
-                raise httpx.InvalidURL("the clients cannot read it")
+                raise httpx.InvalidURL("Terraform and OpenTofu cannot parse this URL")
             url = readable(text)
             url = url.copy_with(fragment=None) if "#" in text else url
         except httpx.InvalidURL:
-            reason = "it cannot be read"
+            reason = "the URL is malformed"
         else:
             reason = objection(url, insecure_hosts)
             if not reason:
                 return url
     raise BadAnswerError(
-        f"the URL “{redacted(text[:LONGEST_URL])}” is refused: {reason}",
+        f"refusing to request “{redacted(text[:LONGEST_URL])}”: {reason}",
         stage=stage,
         code=ProblemCode.URL_REFUSED,
-        hint=_HINTS.get(reason, "write an absolute https:// URL with a host name"),
+        hint=_HINTS.get(reason, "use an absolute `https://` URL with a hostname"),
     )
 
 
 def objection(url: httpx.URL, insecure_hosts: frozenset[str]) -> str:
     """Explain why a URL must not be requested, or return an empty string."""
     if url.scheme not in ("http", "https"):
-        return f"the scheme “{url.scheme}” is not https" if url.scheme else "it is not absolute"
+        return f"the scheme “{url.scheme}” is not https" if url.scheme else "the URL is not absolute"
     if not url.host:
-        return "it names no host"
+        return "the URL has no host"
     if not (_HOST.match(url.raw_host) or _is_ipv6(url.host)):
-        return "its host is no host name"
+        return "invalid hostname"
     if (url.port or 0) > _LAST_PORT:
-        return f"its port is above {_LAST_PORT}"
+        return f"the port must not exceed {_LAST_PORT}"
     if url.userinfo:
         return _USER_INFORMATION
     if url.scheme == "https" or is_loopback(url.host):

@@ -19,7 +19,7 @@ _EXTRA: Final = r"[0-9A-Za-z.-]+"
 _VERSION: Final = re.compile(
     rf"(?P<numbers>[0-9]+(?:\.[0-9]+){{0,2}})(?:-(?P<prerelease>{_EXTRA}))?(?:\+(?P<metadata>{_EXTRA}))?"
 )
-_HINT: Final = "a version looks like 1.2.3 or 1.2.3-beta.1"
+_HINT: Final = "use a version such as 1.2.3 or 1.2.3-beta.1"
 
 
 class Version(Struct, frozen=True):
@@ -39,11 +39,11 @@ class Version(Struct, frozen=True):
         """
         if len(text) > MAX_LENGTH:
             raise InvalidVersionError(
-                f"a version of {len(text)} characters is too long; the limit is {MAX_LENGTH}", hint=_HINT
+                f"the version is too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_HINT
             )
         match = _VERSION.fullmatch(text)
         if match is None:
-            raise InvalidVersionError(f"“{text}” is not a version", hint=_HINT)
+            raise InvalidVersionError(f"“{text}” is not a valid version", hint=_HINT)
         numbers = [parse_number(number) for number in match["numbers"].split(".")]
         major, minor, patch = (*numbers, 0, 0)[:3]
         return cls(major, minor, patch, match["prerelease"] or "", match["metadata"] or "")
@@ -88,8 +88,8 @@ def parse_number(digits: str) -> int:
     significant = digits.lstrip("0")
     if len(significant) > _MAX_DIGITS or int(significant or "0") > MAX_NUMBER:
         raise InvalidVersionError(
-            f"the number {digits[:_MAX_DIGITS]}… in a version is above {MAX_NUMBER}",
-            hint="no client can use such a version",
+            f"the version number {digits[:_MAX_DIGITS]}… exceeds the maximum of {MAX_NUMBER}",
+            hint="use a version number that fits in 64 bits, as Terraform and OpenTofu require",
         )
     return int(significant or "0")
 

@@ -61,7 +61,7 @@ def _documents(data: bytes) -> Iterator[bytes]:
 
 def _given(data: bytes, name: str) -> GivenBundle:
     if len(data) > MAX_BUNDLE:
-        raise EvidenceError(f"has a bundle of more than {MAX_BUNDLE} bytes")
+        raise EvidenceError(f"contains a bundle larger than {MAX_BUNDLE} bytes")
     bundle = read_object(data)
     return GivenBundle(name=name, data=data, digests=frozenset(_digests(bundle)))
 
@@ -75,7 +75,7 @@ def _digests(bundle: dict[str, Any]) -> Iterator[str]:
         ).hex()
         return
     if not isinstance(envelope, dict):
-        raise EvidenceError("is no Sigstore bundle")
+        raise EvidenceError("is not a Sigstore bundle")
     subjects = read_object(any_base64(envelope.get("payload"), "payload")).get("subject")
     for subject in subjects if isinstance(subjects, list) else ():
         digests = subject.get("digest") if isinstance(subject, dict) else None
@@ -132,7 +132,7 @@ def _documents_of(answer: SourceAnswer) -> Iterator[tuple[str, _About]]:
         if listed and isinstance(observation, SignedBy | ReportedByRegistry):
             checksum_files.setdefault(observation.document.sha256, {}).setdefault(hash_, observation.platform)
     for digest, hashes in checksum_files.items():
-        document = SignedDocument(kind=SignedKind.SHA256SUMS, digest=f"sha256:{digest}", name="the list of checksums")
+        document = SignedDocument(kind=SignedKind.SHA256SUMS, digest=f"sha256:{digest}", name="the SHA256SUMS file")
         yield digest, _About(document=document, packages=tuple(hashes.items()))
 
 

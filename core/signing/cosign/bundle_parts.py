@@ -41,14 +41,14 @@ def bundle_parts(bundle: dict[str, Any]) -> BundleParts:
     timestamps = timestamp_data.get("rfc3161Timestamps") if isinstance(timestamp_data, dict) else None
     count = len(timestamps) if isinstance(timestamps, list) else 0
     if count > MAX_TOKENS:
-        raise EvidenceError(f"has {count} time-stamps; the limit is {MAX_TOKENS}")
+        raise EvidenceError(f"has {count} timestamps (the limit is {MAX_TOKENS})")
     entries = material.get("tlogEntries")
     if not entries:
-        return BundleParts(certificate=certificate, unproven="it comes with no entry of a log")
+        return BundleParts(certificate=certificate, unproven="the bundle has no transparency log entry")
     if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
-        raise EvidenceError("has log entries that are no objects")
+        raise EvidenceError("has transparency log entries that are not JSON objects")
     if len(entries) > 1:
-        return BundleParts(certificate=certificate, unsupported="more than one log entry is not looked at")
+        return BundleParts(certificate=certificate, unsupported="the bundle has more than one transparency log entry")
     return _with_entry(certificate, entries[0], count)
 
 
@@ -60,7 +60,7 @@ def _leaf(material: dict[str, Any]) -> bytes:
         certificates = chain.get("certificates") if isinstance(chain, dict) else None
         leaf = certificates[0] if isinstance(certificates, list) and certificates else None
     if not isinstance(leaf, dict):
-        raise EvidenceError("has a certificate that is none")
+        raise EvidenceError("has an invalid certificate")
     return any_base64(leaf.get("rawBytes"), "certificate")
 
 
@@ -69,22 +69,26 @@ def _with_entry(certificate: bytes, entry: dict[str, Any], tokens: int) -> Bundl
     kind_version = (kind.get("kind"), kind.get("version")) if isinstance(kind, dict) else (None, None)
     if kind_version not in _KINDS:
         return BundleParts(
-            certificate=certificate, unsupported=f"log entries of the kind {kind_version[0]} {kind_version[1]}"
+            certificate=certificate,
+            unsupported=f"unknown transparency log entry type {kind_version[0]} {kind_version[1]}",
         )
     log = entry.get("logId")
-    log_id = any_base64(log.get("keyId") if isinstance(log, dict) else None, "log's ID")
+    log_id = any_base64(log.get("keyId") if isinstance(log, dict) else None, "log ID")
     _number(entry, "logIndex", _LARGEST)
     integrated_time = _number(entry, "integratedTime", _LATEST)
     proof, promise = entry.get("inclusionProof"), entry.get("inclusionPromise")
     if not isinstance(proof, dict):
-        return BundleParts(certificate=certificate, unproven="its log entry has no proof of inclusion")
+        return BundleParts(certificate=certificate, unproven="the transparency log entry has no inclusion proof")
     for name in ("logIndex", "treeSize"):
         _number(proof, name, _LARGEST)
     hashes = proof.get("hashes")
     if isinstance(hashes, list) and len(hashes) > MAX_PROOF:
-        raise EvidenceError(f"has a proof of {len(hashes)} hashes; the limit is {MAX_PROOF}")
+        raise EvidenceError(f"has an inclusion proof with {len(hashes)} hashes (the limit is {MAX_PROOF})")
     if not promise and not tokens:
-        return BundleParts(certificate=certificate, unproven="neither a log nor an authority proves its time")
+        return BundleParts(
+            certificate=certificate,
+            unproven="the bundle has no signed timestamp from a transparency log or timestamp authority",
+        )
     return BundleParts(
         certificate=certificate, log_id=log_id, promised_at=integrated_time if promise else None, tokens=tokens
     )
@@ -96,5 +100,5 @@ def _number(holder: dict[str, Any], name: str, limit: int) -> int:
     if isinstance(value, str) and value.isascii() and value.isdigit() and len(value) < 20:
         value = int(value)
     if type(value) is not int or not 0 <= value < limit:
-        raise EvidenceError(f"has a “{name}” that cannot be")
+        raise EvidenceError(f"has an invalid “{name}”")
     return value

@@ -36,7 +36,7 @@ def named_signer(der: bytes) -> Signer:
     except Exception as error:  # malformed DER can raise many exception types
         raise EvidenceError("has a certificate that cannot be read") from error
     if len(names) != 1:
-        raise EvidenceError(f"has a certificate that names {len(names)} identities")
+        raise EvidenceError(f"has a certificate with {len(names)} identities instead of one")
     texts = {
         number: _text(custom.value)
         for number in (_ISSUER, _REPOSITORY, _REF)
@@ -64,21 +64,21 @@ def _names(certificate: Certificate) -> list[str]:
         else:
             identities.append("")
     if not all(0 < len(identity) <= _LONGEST for identity in identities):
-        raise EvidenceError("has a certificate for a name of another kind")
+        raise EvidenceError("has a certificate with an unsupported subject alternative name")
     return identities
 
 
 def _text(der: bytes) -> str:
     """Decode a DER UTF8String. Raises EvidenceError for anything else."""
     if len(der) < 2 or der[0] != _UTF8:
-        raise EvidenceError("has a certificate with a text that is none")
+        raise EvidenceError("has a certificate field that is not a string")
     length, start = der[1], 2
     if length & _LONG:
         count = length & ~_LONG
         length, start = int.from_bytes(der[2 : 2 + count]), 2 + count
     if not 0 < length <= _LONGEST or len(der) != start + length:
-        raise EvidenceError("has a certificate with a text that is cut")
+        raise EvidenceError("has a certificate field with an invalid length")
     try:
         return der[start:].decode("utf-8")
     except UnicodeDecodeError as error:
-        raise EvidenceError("has a certificate with a text that is no UTF-8") from error
+        raise EvidenceError("has a certificate field that is not valid UTF-8") from error

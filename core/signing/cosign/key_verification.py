@@ -12,7 +12,9 @@ from lockwarden.core.signing.cosign.keys import Verified, verified
 from lockwarden.core.values.public_keys import fingerprint_of
 from lockwarden.core.values.signature_schemes import EvidenceState
 
-_NOT_PURE: Final = "not good as pure Ed25519; the pre-hashed form, which cosign makes with such keys, is not supported"
+_NOT_PURE: Final = (
+    "the signature does not verify as pure Ed25519, and cosign's pre-hashed variant (Ed25519ph) is not supported"
+)
 
 
 def by_keys(seen: SeenSignature, material: SignatureMaterial, keys: Iterable[bytes]) -> SeenSignature:
@@ -34,7 +36,9 @@ def by_keys(seen: SeenSignature, material: SignatureMaterial, keys: Iterable[byt
             )
     match results.get(material.hint):
         case Verified.WRONG:
-            return replace(seen, state=EvidenceState.BAD, detail="it was not made over this by the key that it names")
+            return replace(
+                seen, state=EvidenceState.BAD, detail="the signature does not verify with the key it claims to be from"
+            )
         case Verified.NOT_AS_PURE_ED25519:
             return replace(seen, state=EvidenceState.UNSUPPORTED, detail=_NOT_PURE)
         case _:
@@ -44,7 +48,7 @@ def by_keys(seen: SeenSignature, material: SignatureMaterial, keys: Iterable[byt
 def _unknown(results: Iterable[Verified]) -> str:
     attempts = list(results)
     if not attempts:
-        return "the policy names no key that could have made it"
-    keys = "the one known key" if len(attempts) == 1 else f"any of the {len(attempts)} known keys"
-    ed25519_note = f", {_NOT_PURE}" if Verified.NOT_AS_PURE_ED25519 in attempts else ""
-    return f"it is not by {keys}, or it is broken{ed25519_note}"
+        return "the policy has no key to verify this signature with"
+    keys = "the configured key" if len(attempts) == 1 else f"any of the {len(attempts)} configured keys"
+    ed25519_note = f" ({_NOT_PURE})" if Verified.NOT_AS_PURE_ED25519 in attempts else ""
+    return f"the signature is corrupt or was not made by {keys}{ed25519_note}"

@@ -22,7 +22,7 @@ from lockwarden.core.signing.cosign.certificates import named_signer
 from lockwarden.core.signing.cosign.strict_json import EvidenceError, any_base64, read_object
 from lockwarden.core.values.signature_schemes import EvidenceState, LogState
 
-HOW_TO_INSTALL: Final = "install lockwarden with its extra “sigstore” to have it checked"
+HOW_TO_INSTALL: Final = "install the `lockwarden[sigstore]` extra to verify keyless signatures"
 ROOT_TYPE: Final = "application/vnd.dev.sigstore.trustedroot+json;version=0.1"
 _LONGEST: Final = 200
 
@@ -76,12 +76,12 @@ def _verified(data: bytes, root: bytes, digest: str) -> IdentityOutcome:
         return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail=f"the trusted root {error}")
     if trusted.get("mediaType") != ROOT_TYPE:
         return IdentityOutcome(
-            state=EvidenceState.UNSUPPORTED, detail="the trusted root is of a version that is not known"
+            state=EvidenceState.UNSUPPORTED, detail="the trusted root has an unsupported format version"
         )
     parts = bundle_parts(read_object(data))
     log = _log(trusted, parts.log_id)
     if log is None:
-        detail = "the trusted root does not know its log, and may be older than that"
+        detail = "the signature's transparency log is not in the trusted root, which may be out of date"
         return IdentityOutcome(state=EvidenceState.LOG_UNKNOWN, detail=detail)
     return _by_library(data, root, trusted, parts, digest)
 
@@ -92,7 +92,10 @@ def _by_library(data: bytes, root: bytes, trusted: dict[str, Any], parts: Bundle
     if outcome.state is not EvidenceState.GOOD:
         return outcome
     if outcome.signed_at is None:
-        return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail="several time-stamps and no promise of a log")
+        return IdentityOutcome(
+            state=EvidenceState.UNSUPPORTED,
+            detail="the bundle has multiple timestamps and no inclusion promise from the transparency log",
+        )
     active_root = _living_at(trusted, outcome.signed_at)
     if active_root == trusted:
         return outcome
@@ -101,7 +104,7 @@ def _by_library(data: bytes, root: bytes, trusted: dict[str, Any], parts: Bundle
         return active_outcome
     return IdentityOutcome(
         state=EvidenceState.CERTIFICATE_NOT_VALID,
-        detail="its log or the authority of its certificate was not in force when it was signed",
+        detail="the transparency log or certificate authority was not valid at signing time",
     )
 
 
@@ -118,7 +121,9 @@ def _asked(data: bytes, root: bytes, digest: str, parts: BundleParts) -> Identit
         verifier = Verifier(trusted_root=TrustedRoot(RootDocument.from_json(root)))
         bundle = Bundle.from_json(data)
         if not isinstance(bundle.signing_certificate.public_key(), EllipticCurvePublicKey):
-            return IdentityOutcome(state=EvidenceState.UNSUPPORTED, detail="certificates for other keys than ECDSA")
+            return IdentityOutcome(
+                state=EvidenceState.UNSUPPORTED, detail="only certificates with ECDSA keys are supported"
+            )
         if bundle._dsse_envelope is not None:
             verifier.verify_dsse(bundle, _Anybody())
         else:
@@ -168,7 +173,7 @@ def _log(trusted: dict[str, Any], log_id: bytes) -> dict[str, Any] | None:
     for log in _listed(trusted, "tlogs"):
         identifier = log.get("logId")
         try:
-            if isinstance(identifier, dict) and any_base64(identifier.get("keyId"), "log's ID") == log_id:
+            if isinstance(identifier, dict) and any_base64(identifier.get("keyId"), "log ID") == log_id:
                 return log
         except EvidenceError:
             continue

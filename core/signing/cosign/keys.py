@@ -19,7 +19,7 @@ SMALLEST_RSA: Final = 2_048
 """Shorter keys are too weak to trust."""
 LARGEST_RSA: Final = 16_384
 """Longer keys are too slow to verify."""
-_SUPPORTED: Final = "ECDSA over P-256, P-384 or P-521, RSA of 2048 bits or more, and Ed25519 are supported"
+_SUPPORTED: Final = "use an ECDSA (P-256, P-384 or P-521), RSA (2048 to 16384 bits) or Ed25519 key"
 
 
 class Verified(Enum):
@@ -43,21 +43,21 @@ def load_key(spki: bytes) -> PublicKeyTypes:
     try:
         key = load_der_public_key(spki)
     except (ValueError, UnsupportedAlgorithm) as error:
-        raise InputError("it holds no public key that can be used", hint=_SUPPORTED) from error
+        raise InputError("no usable public key found", hint=_SUPPORTED) from error
     match key:
         case EllipticCurvePublicKey():
             if isinstance(key.curve, SECP256R1 | SECP384R1 | SECP521R1):
                 return key
-            key_type = f"an ECDSA key over {key.curve.name}"
+            key_type = f"ECDSA with curve {key.curve.name}"
         case RSAPublicKey():
             if SMALLEST_RSA <= key.key_size <= LARGEST_RSA:
                 return key
-            key_type = f"an RSA key of {key.key_size} bits"
+            key_type = f"{key.key_size}-bit RSA"
         case Ed25519PublicKey():
             return key
         case _:
-            key_type = "a key of another kind"
-    raise InputError(f"it holds {key_type}", hint=_SUPPORTED)
+            key_type = "not ECDSA, RSA or Ed25519"
+    raise InputError(f"unsupported key type ({key_type})", hint=_SUPPORTED)
 
 
 @lru_cache(maxsize=4_096)

@@ -51,12 +51,13 @@ def from_layer(
             scheme=SignatureScheme.SIGSTORE,
             signer=Signer(scheme=SignatureScheme.SIGSTORE),
             state=EvidenceState.UNSUPPORTED,
-            detail="a certificate in the old layout is not looked at; cosign 3 writes a bundle instead",
+            detail="certificates in cosign's legacy signature format are not supported. Sign with cosign 3, which "
+            "writes a bundle",
         )
     try:
         signature = _signature(standard_base64(annotations.get(SIGNATURE_ANNOTATION), "signature"))
     except EvidenceError as error:
-        return _malformed(record, str(error))
+        return _malformed(record, f"the layer {error}")
     return _with_key_material(record, payload, signature, simple_signing(payload, document.digest))
 
 
@@ -65,7 +66,7 @@ def from_bundle(data: bytes, document: SignedDocument, *, signed: bytes | None, 
     record = _nobody_known(SignatureScheme.COSIGN_KEY, document, found_at)
     try:
         if len(data) > MAX_BUNDLE:
-            raise EvidenceError(f"has more than {MAX_BUNDLE} bytes")
+            raise EvidenceError(f"is larger than {MAX_BUNDLE} bytes")
         return _from_bundle(read_object(data), data, record, signed)
     except EvidenceError as error:
         return _malformed(record, f"the bundle {error}")
@@ -75,18 +76,18 @@ def _from_bundle(bundle: dict[str, Any], data: bytes, seen: SeenSignature, signe
     media_type = bundle.get("mediaType")
     envelope, message_signature = bundle.get("dsseEnvelope"), bundle.get("messageSignature")
     if (envelope is None) == (message_signature is None):
-        raise EvidenceError("has not exactly one of “dsseEnvelope” and “messageSignature”")
+        raise EvidenceError("must have exactly one of “dsseEnvelope” and “messageSignature”")
     material = bundle.get("verificationMaterial")
     if not isinstance(material, dict):
         raise EvidenceError("has no verification material")
     key = material.get("publicKey")
     certificate_fields = [name for name in ("certificate", "x509CertificateChain") if material.get(name) is not None]
     if (key is None) is not bool(certificate_fields) or len(certificate_fields) > 1:
-        raise EvidenceError("has not exactly one of a public key's hint and a certificate")
+        raise EvidenceError("must have exactly one public key hint or certificate")
     if certificate_fields:
         seen = replace(seen, scheme=SignatureScheme.SIGSTORE, signer=Signer(scheme=SignatureScheme.SIGSTORE))
     if not isinstance(media_type, str) or not is_bundle(media_type):
-        return replace(seen, state=EvidenceState.UNSUPPORTED, detail="bundles of this version are not known here")
+        return replace(seen, state=EvidenceState.UNSUPPORTED, detail="unknown Sigstore bundle version")
     seen = replace(seen, log=LogState.NOT_CHECKED if material.get("tlogEntries") else LogState.NONE)
     signature, signed_bytes, checked = _signed_by(
         envelope, message_signature, seen.document, signed, provenance=bool(certificate_fields)
@@ -94,9 +95,11 @@ def _from_bundle(bundle: dict[str, Any], data: bytes, seen: SeenSignature, signe
     if certificate_fields:
         return _with_identity_material(seen, data, signature, checked, bundle)
     if signed_bytes is None:
-        return replace(seen, state=EvidenceState.UNSUPPORTED, detail="the signed bytes themselves are not at hand")
+        return replace(
+            seen, state=EvidenceState.UNSUPPORTED, detail="the signed content is not available for verification"
+        )
     if not isinstance(key, dict):
-        raise EvidenceError("has a public key that is no object")
+        raise EvidenceError("has a public key that is not a JSON object")
     return _with_key_material(seen, signed_bytes, signature, checked, hint=_hint(key.get("hint")))
 
 
@@ -107,27 +110,29 @@ def _signed_by(
     if envelope is not None:
         return _of_envelope(envelope, document, provenance=provenance)
     if not isinstance(bare, dict):
-        raise EvidenceError("has a message signature that is no object")
+        raise EvidenceError("has a message signature that is not a JSON object")
     signature = _signature(any_base64(bare.get("signature"), "signature"))
     message_digest = bare.get("messageDigest")
     checked = Stated(state=EvidenceState.GOOD)
     if isinstance(message_digest, dict) and message_digest.get("digest") is not None:
         digest = any_base64(message_digest["digest"], "message digest").hex()
         if digest != document.digest.removeprefix("sha256:"):
-            checked = Stated(state=EvidenceState.SOMETHING_ELSE, detail=f"it says that it is of {digest}")
+            checked = Stated(
+                state=EvidenceState.SOMETHING_ELSE, detail=f"the signature is for a different digest: {digest}"
+            )
     return signature, signed, checked
 
 
 def _of_envelope(envelope: Any, document: SignedDocument, *, provenance: bool) -> tuple[bytes, bytes, Stated]:
     if not isinstance(envelope, dict):
-        raise EvidenceError("has an envelope that is no object")
+        raise EvidenceError("has a DSSE envelope that is not a JSON object")
     payload = any_base64(envelope.get("payload"), "payload")
     payload_type = envelope.get("payloadType")
     signatures = envelope.get("signatures")
     if not isinstance(payload_type, str):
         raise EvidenceError("has a payload without a type")
     if not isinstance(signatures, list) or len(signatures) != 1 or not isinstance(signatures[0], dict):
-        raise EvidenceError("has not exactly one signature in its envelope")
+        raise EvidenceError("must have exactly one signature in its DSSE envelope")
     signature = _signature(any_base64(signatures[0].get("sig"), "signature"))
     checked = statement(payload, payload_type, document.digest, provenance=provenance)
     return signature, pre_authentication(payload_type, payload), checked

@@ -38,7 +38,7 @@ def simple_signing(payload: bytes, digest: str) -> Stated:
     try:
         return _simple_signing(read_object(_bounded(payload)), digest)
     except EvidenceError as error:
-        return Stated(state=EvidenceState.MALFORMED, detail=f"what is signed {error}")
+        return Stated(state=EvidenceState.MALFORMED, detail=f"the signed payload {error}")
 
 
 def _simple_signing(payload: dict[str, Any], digest: str) -> Stated:
@@ -47,12 +47,12 @@ def _simple_signing(payload: dict[str, Any], digest: str) -> Stated:
     claims = tuple(_simple_claims(payload, critical))
     signed_digest = member(image, "docker-manifest-digest")
     if not isinstance(signed_digest, str):
-        raise EvidenceError("names no digest")
+        raise EvidenceError("has no manifest digest")
     kind = member(critical, "type")
     if signed_digest != digest:
-        return _else(f"it is of {_shown(signed_digest)}", claims)
+        return _else(f"the signature is for a different digest: {_shown(signed_digest)}", claims)
     if kind != _SIMPLE_TYPE:
-        return _else(f"its type is {_shown(kind)} and not “{_SIMPLE_TYPE}”", claims)
+        return _else(f"the payload type is {_shown(kind)}, expected “{_SIMPLE_TYPE}”", claims)
     return Stated(state=EvidenceState.GOOD, claims=claims)
 
 
@@ -68,23 +68,23 @@ def _simple_claims(payload: dict[str, Any], critical: dict[str, Any]) -> list[tu
 def statement(payload: bytes, payload_type: str, digest: str, *, provenance: bool = False) -> Stated:
     """Check that an in-toto statement signs `digest`. With `provenance`, also accept SLSA provenance."""
     if payload_type != IN_TOTO:
-        return _else(f"its payload is {_shown(payload_type)} and no in-toto statement")
+        return _else(f"the payload type is {_shown(payload_type)}, expected an in-toto statement")
     try:
         predicates = PROVENANCE if provenance else frozenset()
         return _statement(read_object(_bounded(payload)), digest, predicates | {SIGNATURE_PREDICATE})
     except EvidenceError as error:
-        return Stated(state=EvidenceState.MALFORMED, detail=f"what is signed {error}")
+        return Stated(state=EvidenceState.MALFORMED, detail=f"the signed payload {error}")
 
 
 def _statement(said: dict[str, Any], digest: str, predicates: frozenset[str]) -> Stated:
     if said.get("_type") not in _STATEMENTS:
-        return _else(f"its type is {_shown(said.get('_type'))}")
+        return _else(f"the statement type is {_shown(said.get('_type'))}, expected an in-toto statement")
     predicate = said.get("predicateType")
     if not isinstance(predicate, str) or predicate not in predicates:
-        return _else(f"it attests {_shown(predicate)}, which is no signature")
+        return _else(f"the attestation is not a signature: its predicate type is {_shown(predicate)}")
     subject = subject_with(said, digest.removeprefix("sha256:"))
     if subject is None:
-        return _else("none of its subjects is this document")
+        return _else("none of the statement's subjects has the expected digest")
     attested = (("attests", predicate),) if predicate != SIGNATURE_PREDICATE else ()
     annotations = subject.get("annotations")
     claims = list(annotations.items()) if isinstance(annotations, dict) else []
@@ -105,7 +105,7 @@ def subject_with(said: dict[str, Any], sha256: str) -> dict[str, Any] | None:
 
 def _bounded(payload: bytes) -> bytes:
     if len(payload) > MAX_PAYLOAD:
-        raise EvidenceError(f"has more than {MAX_PAYLOAD} bytes")
+        raise EvidenceError(f"is larger than {MAX_PAYLOAD} bytes")
     return payload
 
 
@@ -118,4 +118,4 @@ def _text(value: object) -> str:
 
 
 def _shown(value: object) -> str:
-    return f"“{value[:_LONGEST_CLAIM]}”" if isinstance(value, str) else "not said"
+    return f"“{value[:_LONGEST_CLAIM]}”" if isinstance(value, str) else "missing or invalid"

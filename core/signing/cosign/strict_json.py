@@ -27,19 +27,19 @@ def read_object(data: bytes) -> dict[str, Any]:
     try:
         text = data.decode("utf-8")
     except UnicodeDecodeError as error:
-        raise EvidenceError("is not UTF-8") from error
+        raise EvidenceError("is not valid UTF-8") from error
     if sum(text.count(delimiter) for delimiter in ",[{") > MAX_VALUES:
-        raise EvidenceError(f"has more than {MAX_VALUES} values")
+        raise EvidenceError(f"has more than {MAX_VALUES} JSON values")
     try:
         value = json.loads(text, object_pairs_hook=_once, parse_constant=_no_number)
     except EvidenceError:
         raise
     except RecursionError as error:
-        raise EvidenceError("is JSON that is nested too deep") from error
+        raise EvidenceError("contains JSON that is nested too deeply") from error
     except ValueError as error:
-        raise EvidenceError("is not JSON, or not all of it") from error
+        raise EvidenceError("is not valid JSON") from error
     if not isinstance(value, dict):
-        raise EvidenceError("is no JSON object")
+        raise EvidenceError("is not a JSON object")
     _check_depth(value)
     return value
 
@@ -47,17 +47,17 @@ def read_object(data: bytes) -> dict[str, Any]:
 def _once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     members = dict(pairs)
     if len(members) != len(pairs):
-        raise EvidenceError("has a name twice in one JSON object")
+        raise EvidenceError("has a duplicate key in a JSON object")
     return members
 
 
 def _no_number(name: str) -> NoReturn:
-    raise EvidenceError(f"has {name} in place of a number")
+    raise EvidenceError(f"contains {name}, which is not a valid JSON number")
 
 
 def _check_depth(value: Any, depth: int = 1) -> None:
     if depth > MAX_DEPTH:
-        raise EvidenceError("is JSON that is nested too deep")
+        raise EvidenceError("contains JSON that is nested too deeply")
     for child in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
         _check_depth(child, depth + 1)
 
@@ -69,7 +69,7 @@ def member(holder: dict[str, Any], name: str) -> Any:
     """
     values = [value for key, value in holder.items() if key.lower() == name]
     if len(values) > 1:
-        raise EvidenceError(f"has “{name}” in two spellings")
+        raise EvidenceError(f"has duplicate “{name}” keys that differ only in case")
     return values[0] if values else None
 
 
@@ -77,7 +77,7 @@ def object_in(holder: dict[str, Any], name: str) -> dict[str, Any]:
     """Look up a required object. Raises EvidenceError."""
     value = member(holder, name)
     if not isinstance(value, dict):
-        raise EvidenceError(f"has no object “{name}”")
+        raise EvidenceError(f"has no “{name}” object")
     return value
 
 
@@ -88,7 +88,7 @@ def standard_base64(text: Any, what: str) -> bytes:
             return base64.b64decode(text, validate=True)
         except binascii.Error:
             pass
-    raise EvidenceError(f"has a {what} that is no standard base64")
+    raise EvidenceError(f"has a {what} that is not valid standard base64")
 
 
 def any_base64(text: Any, what: str) -> bytes:
@@ -102,4 +102,4 @@ def any_base64(text: Any, what: str) -> bytes:
         padded = unpadded + "=" * (-len(unpadded) % 4)
         if _STANDARD.fullmatch(padded) and standard in {unpadded, padded}:
             return base64.b64decode(padded, validate=True)
-    raise EvidenceError(f"has a {what} that is no base64")
+    raise EvidenceError(f"has a {what} that is not valid base64")

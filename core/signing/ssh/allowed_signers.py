@@ -85,7 +85,7 @@ def read_allowed_signers(data: bytes, *, path: str, zone: tzinfo | None = None) 
     try:
         text = data.decode()
     except UnicodeDecodeError as error:
-        raise MalformedError(f"{path} is not text in UTF-8") from error
+        raise MalformedError(f"{path} is not valid UTF-8") from error
     signers: list[AllowedSigner] = []
     ignored: list[VoidLine] = []
     for number, line in enumerate(text.split("\n"), 1):
@@ -139,7 +139,7 @@ def _fits(text: str, at: int, piece: str) -> bool:
 def _signer(line: str, number: int, zone: tzinfo | None) -> AllowedSigner:
     match = _LINE.fullmatch(line)
     if match is None:
-        raise MalformedError("it has no key")
+        raise MalformedError("the entry has no public key")
     principals = tuple(match["principals"].strip('"').split(","))
     rest = match["rest"]
     key = _KEY.fullmatch(rest)
@@ -148,10 +148,10 @@ def _signer(line: str, number: int, zone: tzinfo | None) -> AllowedSigner:
         options, rest = _options(rest)
         key = _KEY.fullmatch(rest)
     if key is None:
-        raise MalformedError("it has no key")
+        raise MalformedError("the entry has no public key")
     after, before = (_time(options.get(name), zone) for name in ("valid-after", "valid-before"))
     if after is not None and before is not None and before <= after:
-        raise MalformedError("it ends before it begins")
+        raise MalformedError("`valid-before` must be later than `valid-after`")
     return AllowedSigner(
         line=number,
         principals=principals,
@@ -173,11 +173,13 @@ def _options(text: str) -> tuple[dict[str, str], str]:
     for match in _each_option(text):
         name, value = match["name"].lower(), match["value"]
         if name == "cert-authority":
-            raise MalformedError("it names an authority for certificates, which are not verified")
+            raise MalformedError(
+                "`cert-authority` is not supported, because Lockwarden does not verify SSH certificates"
+            )
         if name not in _WITH_VALUE or value is None:
-            raise MalformedError(f"it has the option {name}, which is not known")
+            raise MalformedError(f"option `{name}` is unknown or has no value")
         if name in options:
-            raise MalformedError(f"it has the option {name} twice")
+            raise MalformedError(f"duplicate option `{name}`")
         options[name] = re.sub(r"\\(.)", r"\1", value)
         end = match.end()
     return options, text[end:]
@@ -190,7 +192,7 @@ def _each_option(text: str) -> Iterator[re.Match[str]]:
         offset = match.end()
         if match["after"] != ",":
             return
-    raise MalformedError("its options cannot be read")
+    raise MalformedError("invalid option syntax")
 
 
 def _time(text: str | None, zone: tzinfo | None) -> datetime | None:
@@ -204,4 +206,4 @@ def _time(text: str | None, zone: tzinfo | None) -> datetime | None:
             return naive.replace(tzinfo=UTC if utc else zone).astimezone(UTC)
     except (ValueError, OverflowError):
         pass
-    raise MalformedError(f"“{text[:_SHOWN]}” is not a time, which is written YYYYMMDDHHMMSSZ")
+    raise MalformedError(f"invalid timestamp “{text[:_SHOWN]}”: expected YYYYMMDDHHMMSSZ")

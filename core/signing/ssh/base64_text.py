@@ -13,7 +13,7 @@ def decoded(text: str, what: str) -> bytes:
     try:
         data = base64.b64decode(text.encode("ascii"), validate=True)
     except (UnicodeEncodeError, binascii.Error) as error:
-        raise MalformedError(f"{what} is not base64") from error
+        raise MalformedError(f"{what} is not valid base64") from error
     if base64.b64encode(data).decode("ascii") != text:
-        raise MalformedError(f"{what} is not base64 in its usual spelling")
+        raise MalformedError(f"{what} uses a non-canonical base64 encoding")
     return data

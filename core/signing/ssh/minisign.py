@@ -61,9 +61,11 @@ def read_minisign_key(text: str) -> MinisignKey:
     """Parse a base64-encoded public key. Raises MalformedError or UnsupportedError."""
     data = decoded(text, "the key")
     if len(data) != len(_PLAIN) + _ID + _KEY:
-        raise MalformedError("the key is not a public key of minisign or signify", hint="write the line of its file")
+        raise MalformedError(
+            "not a minisign or signify public key", hint="copy the base64 line from the public key file"
+        )
     if not data.startswith(_PLAIN):
-        raise UnsupportedError("the key is of another kind than Ed25519")
+        raise UnsupportedError("only Ed25519 keys are supported")
     return MinisignKey(data[len(_PLAIN) : len(_PLAIN) + _ID], data[len(_PLAIN) + _ID :])
 
 
@@ -71,16 +73,18 @@ def read_minisign_signature(text: str) -> MinisignSignature:
     """Parse a signature file with an optional trusted comment. Raises MalformedError or UnsupportedError."""
     match = _LINES.fullmatch(text.replace("\r\n", "\n"))
     if match is None:
-        raise MalformedError(f"{_WHAT} has not the lines that minisign and signify write")
+        raise MalformedError(f"{_WHAT} is not in minisign or signify format")
     data = decoded(match["signature"], _WHAT)
     if len(data) != len(_PLAIN) + _ID + _SIGNATURE:
-        raise MalformedError(f"{_WHAT} has not the length of one of minisign or signify")
+        raise MalformedError(f"{_WHAT} has the wrong length for minisign or signify")
     kind = data[: len(_PLAIN)]
     if kind not in {_PLAIN, _HASHED} or (kind == _HASHED and match["comment"] is None):
-        raise UnsupportedError(f"{_WHAT} is of a kind that neither minisign nor signify makes")
-    comment_signature = b"" if match["comment"] is None else decoded(match["over_comment"], f"{_WHAT} over the comment")
+        raise UnsupportedError(f"{_WHAT} does not use a minisign or signify algorithm")
+    comment_signature = (
+        b"" if match["comment"] is None else decoded(match["over_comment"], f"{_WHAT} of the trusted comment")
+    )
     if match["comment"] is not None and len(comment_signature) != _SIGNATURE:
-        raise MalformedError(f"{_WHAT} over the comment has not the right length")
+        raise MalformedError(f"{_WHAT} of the trusted comment has the wrong length")
     return MinisignSignature(
         id=data[len(_PLAIN) : len(_PLAIN) + _ID],
         hashed=kind == _HASHED,

@@ -63,11 +63,11 @@ def fingerprint_of(blob: bytes) -> str:
 def read_key(blob: bytes) -> SshKey:
     """Parse a key in wire format. Raises MalformedError or UnsupportedError."""
     if len(blob) > _MAX_BLOB:
-        raise MalformedError(f"{_WHAT} has more than {_MAX_BLOB} bytes")
+        raise MalformedError(f"{_WHAT} is larger than {_MAX_BLOB} bytes")
     reader = WireReader(blob, _WHAT)
     kind = reader.name()
     if kind.endswith(_CERTIFICATE):
-        raise UnsupportedError("it is an SSH certificate, and certificates are not verified", hint="sign with a key")
+        raise UnsupportedError("SSH certificates are not supported", hint="sign with a plain SSH key")
     if kind == RSA:
         key = SshKey(kind=kind, blob=blob, exponent=reader.positive(), modulus=reader.positive())
     elif kind in {ED25519, SK_ED25519}:
@@ -76,11 +76,11 @@ def read_key(blob: bytes) -> SshKey:
         curve, point = _ecdsa(reader, kind)
         key = SshKey(kind=kind, blob=blob, curve=curve, point=point, application=_application(reader, kind))
     else:
-        raise UnsupportedError(f"SSH keys of the type {kind} are not verified", hint="sign with an Ed25519 key")
+        raise UnsupportedError(f"SSH key type {kind} is not supported", hint="sign with an Ed25519 key")
     reader.end()
     if kind == RSA and key.modulus.bit_length() not in _RSA_BITS:
         raise UnsupportedError(
-            f"an RSA key of {key.modulus.bit_length()} bits is not verified", hint="sign with an Ed25519 key"
+            f"{key.modulus.bit_length()}-bit RSA keys are not supported", hint="sign with an Ed25519 key"
         )
     return key
 
@@ -89,14 +89,14 @@ def read_key_words(kind: str, text: str) -> SshKey:
     """Parse the type and base64 fields of a `.pub` file. Raises MalformedError or UnsupportedError."""
     key = read_key(decoded(text, _WHAT))
     if key.kind != kind:
-        raise MalformedError(f"{_WHAT} is called {kind} and is of the type {key.kind}")
+        raise MalformedError(f"{_WHAT} is labelled {kind}, but its type is {key.kind}")
     return key
 
 
 def _ed25519(reader: WireReader) -> bytes:
     point = reader.string()
     if len(point) != _ED25519_BYTES:
-        raise MalformedError(f"{_WHAT} is not of {_ED25519_BYTES} bytes")
+        raise MalformedError(f"{_WHAT} must be {_ED25519_BYTES} bytes long")
     return point
 
 
@@ -104,9 +104,9 @@ def _ecdsa(reader: WireReader, kind: str) -> tuple[str, bytes]:
     curve, point = reader.name(), reader.string()
     expected = "nistp256" if kind == SK_ECDSA else kind.removeprefix(ECDSA_PREFIX)
     if curve != expected:
-        raise MalformedError(f"{_WHAT} names the curve {curve} in a key of the type {kind}")
+        raise MalformedError(f"{_WHAT} uses curve {curve}, which does not match its type {kind}")
     if len(point) != CURVES[curve] or point[0] != _UNCOMPRESSED:
-        raise MalformedError(f"{_WHAT} has no point of the curve {curve}")
+        raise MalformedError(f"{_WHAT} does not contain a valid {curve} point")
     return curve, point
 
 

@@ -62,7 +62,10 @@ def read_ssh_signature(text: str) -> SshSignature:
     """
     match = _ARMOR.fullmatch(text.replace("\r\n", "\n"))
     if match is None:
-        raise MalformedError(f"{_WHAT} has no whole armor", hint="keep the file as ssh-keygen wrote it")
+        raise MalformedError(
+            f"{_WHAT} has incomplete or invalid ASCII armour",
+            hint="use the signature file exactly as `ssh-keygen` wrote it",
+        )
     return read_ssh_blob(decoded(match[1].replace("\n", ""), _WHAT))
 
 
@@ -70,27 +73,29 @@ def read_ssh_blob(blob: bytes) -> SshSignature:
     """Parse a binary signature. Raises MalformedError or UnsupportedError."""
     reader = WireReader(blob, _WHAT)
     if reader.raw(len(_MAGIC)) != _MAGIC:
-        raise MalformedError(f"{_WHAT} does not begin as one")
+        raise MalformedError(f"{_WHAT} does not start with SSHSIG")
     if (version := reader.number()) != 1:
-        raise UnsupportedError(f"{_WHAT} is of version {version}, and only version 1 is known")
+        raise UnsupportedError(f"{_WHAT} has version {version}, but only version 1 is supported")
     key_blob = reader.string()
     namespace, reserved, hash_name = reader.name(), reader.string(), reader.name()
     signature = reader.string()
     reader.end()
     if reserved:
-        raise MalformedError(f"{_WHAT} has something in its reserved field")
+        raise MalformedError(f"{_WHAT} has data in its reserved field")
     if hash_name not in _HASHES:
-        raise MalformedError(f"{_WHAT} names the hash {hash_name}, which it cannot have")
+        raise MalformedError(f"{_WHAT} uses invalid hash algorithm {hash_name}")
     return _with_signature(read_key(key_blob), namespace, hash_name, WireReader(signature, _WHAT))
 
 
 def _with_signature(key: SshKey, namespace: str, hash_name: str, reader: WireReader) -> SshSignature:
     algorithm = reader.name()
     if key.kind == RSA and algorithm == RSA:
-        raise UnsupportedError(f"{_WHAT} is made with SHA-1, which is not taken", hint="sign with a newer ssh-keygen")
+        raise UnsupportedError(
+            f"{_WHAT} uses SHA-1, which is not accepted", hint="sign with a newer version of `ssh-keygen`"
+        )
     allowed = _RSA_ALGORITHMS if key.kind == RSA else {key.kind}
     if algorithm not in allowed:
-        raise UnsupportedError(f"{_WHAT} is of the kind {algorithm} by a key of the type {key.kind}")
+        raise UnsupportedError(f"{_WHAT} uses algorithm {algorithm}, which is not supported for {key.kind} keys")
     raw, numbers, flags, counter = b"", None, 0, 0
     inner = reader.string()
     if key.kind.startswith(ECDSA_PREFIX) or key.kind == SK_ECDSA:
@@ -100,7 +105,7 @@ def _with_signature(key: SshKey, namespace: str, hash_name: str, reader: WireRea
     else:
         raw = inner
     if key.kind in {ED25519, SK_ED25519} and len(raw) != _ED25519_BYTES:
-        raise MalformedError(f"{_WHAT} is not of {_ED25519_BYTES} bytes")
+        raise MalformedError(f"{_WHAT} must be {_ED25519_BYTES} bytes long")
     if key.in_security_key:
         flags, counter = reader.raw(1)[0], reader.number()
     reader.end()

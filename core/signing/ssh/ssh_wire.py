@@ -17,7 +17,7 @@ class WireReader:
     def raw(self, length: int) -> bytes:
         end = self._at + length
         if end > len(self._data):
-            raise MalformedError(f"{self._what} ends in the middle of a value")
+            raise MalformedError(f"{self._what} is truncated")
         data, self._at = self._data[self._at : end], end
         return data
 
@@ -32,21 +32,21 @@ class WireReader:
         """Read a string of visible ASCII characters, such as an algorithm name."""
         data = self.string()
         if not data or not data.isascii() or not data.decode("ascii").isprintable() or b" " in data:
-            raise MalformedError(f"{self._what} has no name where one belongs")
+            raise MalformedError(f"{self._what} contains an invalid name field")
         return data.decode("ascii")
 
     def positive(self) -> int:
         """Read a positive, minimally encoded multiprecision integer."""
         data = self.string()
         if not data or data[0] & _HIGH_BIT or not any(data):
-            raise MalformedError(f"{self._what} has no positive number where one belongs")
+            raise MalformedError(f"{self._what} contains an integer that is not positive")
         if len(data) > 1 and not data[0] and not data[1] & _HIGH_BIT:
-            raise MalformedError(f"{self._what} has a number with needless zeros in front")
+            raise MalformedError(f"{self._what} contains an integer with redundant leading zeros")
         return int.from_bytes(data)
 
     def end(self) -> None:
         if self._at != len(self._data):
-            raise MalformedError(f"{self._what} goes on after its end")
+            raise MalformedError(f"{self._what} has trailing data")
 
 
 def string(value: bytes) -> bytes:
