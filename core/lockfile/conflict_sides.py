@@ -5,6 +5,7 @@ Sides come from conflict markers, the Git index or duplicate provider blocks. Th
 
 from __future__ import annotations
 
+import shlex
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator
@@ -203,7 +204,7 @@ def broken_markers(error: BrokenMarkersError, path: str) -> LockFileInvalidError
         summary=LockFileSummary.UNRESOLVED_MERGE_CONFLICT,
         message=f"malformed merge conflict markers: {error.reason}",
         line=error.line,
-        hint="if the merge is still in progress, run `git checkout --merge -- FILE` to restore the markers",
+        hint=f"if the merge is in progress, run `git checkout --merge -- {shlex.quote(path)}` to restore the markers",
     )
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
 

@@ -39,7 +39,6 @@ _OF_OTHER_FILES: Final = frozenset(
     )
 )
 """Block types of configuration and policy files. Excludes `module`, which is reserved in lock files."""
-_NAME: Final = "name a lock file or the folder that holds it"
 
 
 def parse(data: bytes, *, path: str, second_reader: SecondReader, client: Client | None = None) -> LockFile:
@@ -185,7 +184,7 @@ def _merge_conflict(text: str, lines: Lines) -> Diagnostic | None:
     return Diagnostic(
         severity=Severity.ERROR,
         summary=LockFileSummary.UNRESOLVED_MERGE_CONFLICT,
-        message=f"the file has an unresolved merge conflict, with markers at line{'s'[: len(numbers) != 1]} {line_list}",
+        message=f"unresolved merge conflict, with markers at line{'s'[: len(numbers) != 1]} {line_list}",
         line=numbers[0],
         hint=RESOLVE,
     )

@@ -116,7 +116,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
             raise ToolError(f"{program} is not GnuPG 2.2 or newer", hint=INSTALL_HINT)
 
     def at(self, home: Path, *, now: int, cancellation: Cancellation, allowance: Allowance) -> BoundedGpg:
-        """Return a copy that uses `home`, fixes the clock at Unix time `now` and charges its run time to `allowance`."""
+        """Return a copy that runs in `home` at Unix time `now`, charging its run time to `allowance`."""
         clone = copy.copy(self)
         clone.gnupghome = str(home)
         clone.env = _environment(home)

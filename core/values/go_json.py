@@ -106,7 +106,7 @@ class _Array(list[Any]):
 
     def __init__(self) -> None:
         super().__init__()
-        self.behind: list[Any] = []
+        self.spare: list[Any] = []
         """A stack of elements left over from earlier, longer lists. A later list is decoded on top of them."""
 
 
@@ -182,9 +182,9 @@ class _Shaping:
             if index < len(array):
                 array[index] = self.shaped(element, inner, array[index])
             else:
-                array.append(self.shaped(element, inner, array.behind.pop() if array.behind else _NOTHING))
+                array.append(self.shaped(element, inner, array.spare.pop() if array.spare else _NOTHING))
         while len(array) > len(value or ()):
-            array.behind.append(array.pop())
+            array.spare.append(array.pop())
         return array
 
     def _wrong(self, value: Any) -> Any:

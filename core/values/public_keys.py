@@ -23,7 +23,9 @@ _PEM: Final = LatePattern(
 _TIME: Final = LatePattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 _SHOWN: Final = 100
 _HOW: Final = {
-    SignatureScheme.COSIGN_KEY: "`sha256:` followed by the digest from `openssl pkey -pubin -in FILE -outform DER | sha256sum`",
+    SignatureScheme.COSIGN_KEY: (
+        "`sha256:` followed by the digest from `openssl pkey -pubin -in FILE -outform DER | sha256sum`"
+    ),
     SignatureScheme.SSHSIG: "the `SHA256:…` fingerprint printed by `ssh-keygen -l -f FILE`",
 }
 

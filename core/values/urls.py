@@ -39,8 +39,8 @@ _USER_INFORMATION: Final = "the URL contains a username or password"
 _PLAIN: Final = "plain HTTP is not allowed"
 _ASK: Final = "report this to the server's administrator"
 _HINTS: Final = {
-    _USER_INFORMATION: "remove the credentials from the URL and put the token in a `credentials` block in the CLI configuration",
-    _PLAIN: Hint("use HTTPS, or allow plain HTTP for this host with `--insecure-http`", Action.ALLOW_HTTP),
+    _USER_INFORMATION: "move the token from the URL to a `credentials` block in the CLI configuration",
+    _PLAIN: Hint("use HTTPS, or allow plain HTTP with `--insecure-http HOST`", Action.ALLOW_HTTP),
 }
 _ESCAPED_BY_GO: Final = {b"\\": b"%5C", b"^": b"%5E", b"|": b"%7C"}
 _IPAddress = ipaddress.IPv4Address | ipaddress.IPv6Address
