@@ -1,4 +1,4 @@
-"""Reads the files with attestations that the operator names. They prove nothing until a policy's rule verifies them."""
+"""Read `--attestations` files. An attestation proves nothing until a policy rule verifies it."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from lockwarden.core.system.project_files import read_own_file
 from lockwarden.core.values.errors import InputError, OwnFileError
 
 MAX_BYTES: Final = 16 * 1024 * 1024
-"""Of one file."""
+"""Size limit per file."""
 _OPTION: Final = "--attestations"
 
 
 def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[GivenBundle, ...]:
-    """The bundles of all files, in their order. Raises InputError for a file that cannot be read or holds none."""
-    found: list[GivenBundle] = []
+    """Return the Sigstore bundles in the files, in order. Raises InputError if a file is unreadable or has none."""
+    bundles: list[GivenBundle] = []
     for name in names:
         try:
             data = read_own_file(directory / name, name=name, limit=MAX_BYTES, error=OwnFileError, follow_links=True)
@@ -29,9 +29,9 @@ def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[GivenBu
         if len(data) > MAX_BYTES:
             raise InputError(f"{_OPTION}: {name} is larger than the limit of {MAX_BYTES} bytes")
         try:
-            found += bundles_in(data, name)
+            bundles += bundles_in(data, name)
         except EvidenceError as error:
             raise InputError(f"{_OPTION}: {name} {error}", hint="name a file with Sigstore bundles") from error
-    if len(found) > MAX_BUNDLES:
-        raise InputError(f"{_OPTION}: there are {len(found)} bundles; the limit is {MAX_BUNDLES}")
-    return tuple(found)
+    if len(bundles) > MAX_BUNDLES:
+        raise InputError(f"{_OPTION}: there are {len(bundles)} bundles; the limit is {MAX_BUNDLES}")
+    return tuple(bundles)

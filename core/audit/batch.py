@@ -1,4 +1,4 @@
-"""From lock files to their reviews: audits each release once, however many files hold it, and judges every file."""
+"""Audit a batch of lock files, querying each provider version only once."""
 
 from __future__ import annotations
 
@@ -32,11 +32,10 @@ from lockwarden.core.values.versions import Version
 from lockwarden.core.workspace.lock_files import Loaded
 
 LockedRelease = tuple[ProviderAddress, Version]
-"""What is audited once, however many lock files hold it."""
 
 
 async def audit_files(loaded: Sequence[Loaded], options: AuditOptions, runtime: Runtime, report: Report) -> RunResult:
-    """Audit all files that could be read. Raises ToolError when a program is missing that the sources need."""
+    """Audit every readable lock file. Raises ToolError if a required program is missing."""
     run = await _audit_by_client(loaded, options, runtime, report)
     files = _with_other_providers(run.files)
     evidence = _as_judged(run.evidence, (file.review for file in files if file.review is not None))
@@ -85,39 +84,45 @@ async def _audit_with(
 ) -> RunResult:
     """Audit lock files that share one CLI configuration."""
     by_settings: defaultdict[ClientSettings, list[Loaded]] = defaultdict(list)
-    for each in loaded:
-        if each.lock_file is not None:
-            by_settings[runtime.settings_of(each.lock_file)].append(each)
+    for loaded_file in loaded:
+        if loaded_file.lock_file is not None:
+            by_settings[runtime.settings_of(loaded_file.lock_file)].append(loaded_file)
     results: dict[str, FileResult] = {}
-    unread = (FileResult(path=each.path, problems=each.problems) for each in loaded)
+    default_results = (FileResult(path=loaded_file.path, problems=loaded_file.problems) for loaded_file in loaded)
     used = runtime.used_configuration(options)
     evidence = None if runtime.evidence is None else runtime.evidence.recorded
     if not by_settings:
-        return RunResult(sources=name_sources(specs), files=tuple(unread), configuration=used, evidence=evidence)
+        return RunResult(
+            sources=name_sources(specs), files=tuple(default_results), configuration=used, evidence=evidence
+        )
     async with audit_runner(options, runtime, report) as runner:
         for settings, files in by_settings.items():
             pairs = [(file.lock_file, file.standards) for file in files if file.lock_file is not None]
-            choice = policy_choice(options.platforms, (standards for _, standards in pairs))
-            made = by_release(await runner.audit(releases_of(pairs), specs=specs, platforms=choice, settings=settings))
-            judging = Judging(settings)
+            choice = policy_choice(options.platforms, (context for _, context in pairs))
+            audits = by_release(
+                await runner.audit(releases_of(pairs), specs=specs, platforms=choice, settings=settings)
+            )
+            evaluator = Judging(settings)
             earlier = await earlier_audits(runner, pairs, specs=specs, settings=settings)
-            for each, (lock_file, standards) in zip(files, pairs, strict=True):
-                own = policy_choice(options.platforms, [standards])
-                review = reviewed(lock_file, made, settings, own, standards.with_audits(earlier), judging=judging)
-                problems = (*each.problems, *_about(review))
-                results[each.path] = FileResult(path=each.path, review=review, problems=problems)
-    audited = tuple(results.get(file.path, file) for file in unread)
+            for loaded_file, (lock_file, context) in zip(files, pairs, strict=True):
+                file_platforms = policy_choice(options.platforms, [context])
+                review = reviewed(
+                    lock_file, audits, settings, file_platforms, context.with_audits(earlier), judging=evaluator
+                )
+                problems = (*loaded_file.problems, *_about(review))
+                results[loaded_file.path] = FileResult(path=loaded_file.path, review=review, problems=problems)
+    audited = tuple(results.get(file.path, file) for file in default_results)
     return RunResult(sources=name_sources(specs), files=audited, configuration=used, evidence=evidence)
 
 
 def _with_other_providers(files: Iterable[FileResult]) -> tuple[FileResult, ...]:
-    given = tuple(files)
-    told = iter(with_other_providers(file.review for file in given if file.review is not None))
-    return tuple(file if file.review is None else replace(file, review=next(told)) for file in given)
+    results = tuple(files)
+    reviews = iter(with_other_providers(file.review for file in results if file.review is not None))
+    return tuple(file if file.review is None else replace(file, review=next(reviews)) for file in results)
 
 
 def _about(review: Review) -> tuple[FileProblem, ...]:
-    """That nobody vouches for the evidence that answered."""
+    """Return a warning if the review relies on an unauthenticated evidence bundle."""
     recorded = next((evidence for evidence in _evidence_of(review) if not evidence.vouched), None)
     if recorded is None:
         return ()
@@ -127,19 +132,18 @@ def _about(review: Review) -> tuple[FileProblem, ...]:
 
 
 def _evidence_of(*reviews: Review) -> tuple[RecordedEvidence, ...]:
-    """On what each provider's audit rests, as it is under the policy."""
+    """Return the evidence bundle behind each provider's audit, as evaluated under the policy."""
     audits = (provider.audit for review in reviews for provider in review.providers)
     return tuple(audit.recorded for audit in audits if audit is not None and audit.recorded is not None)
 
 
 def _as_judged(evidence: RecordedEvidence | None, reviews: Iterable[Review]) -> RecordedEvidence | None:
-    """The evidence of a run: who vouches for it under the policy, where somebody does for every provider."""
-    judged = _evidence_of(*reviews)
-    return judged[0] if judged and all(recorded_evidence.vouched for recorded_evidence in judged) else evidence
+    """Return the evaluated evidence if it is authenticated for every provider, otherwise `evidence`."""
+    evaluated = _evidence_of(*reviews)
+    return evaluated[0] if evaluated and all(recorded_evidence.vouched for recorded_evidence in evaluated) else evidence
 
 
 def by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:
-    """Audits by what they are of."""
     return {(audit.address, audit.version): audit for audit in audits}
 
 
@@ -150,35 +154,32 @@ async def earlier_audits(
     specs: Sequence[SourceSpec],
     settings: ClientSettings,
 ) -> tuple[Audit, ...]:
-    """Audits of the versions that were locked before, as far as another is locked now: their documents, no package."""
+    """Audit the previously locked version of each provider whose version changed. Fetches metadata only."""
     releases = {
         (before.address, before.version): ReleasePlan(
             address=before.address, version=before.version, locked=frozenset()
         )
-        for lock_file, standards in pairs
-        for side in standards.sides
+        for lock_file, context in pairs
+        for side in context.sides
         for entry in lock_file.providers
         if (before := side.entry(entry.address)) is not None and before.version != entry.version
     }
     if not releases:
         return ()
-    nothing = PlatformChoice(wanted=frozenset())
+    no_platforms = PlatformChoice(wanted=frozenset())
     return await runner.audit(
-        tuple(releases.values()), specs=specs, platforms=nothing, settings=settings, report=ignore
+        tuple(releases.values()), specs=specs, platforms=no_platforms, settings=settings, report=ignore
     )
 
 
 def releases_of(pairs: Iterable[tuple[LockFile, Standards]]) -> tuple[ReleasePlan, ...]:
-    """Every provider version of some lock files once, with all the hashes that should be explained.
-
-    Those are the hashes that any of the files locks for it, and those that a change took out.
-    """
+    """Return one plan per provider version, covering every hash that the lock files contain or the change removed."""
     locked: dict[LockedRelease, frozenset[Hash]] = {}
-    for lock_file, standards in pairs:
+    for lock_file, context in pairs:
         for entry in lock_file.entries:
             release = (entry.address, entry.version)
-            known = locked.get(release, frozenset())
-            locked[release] = known | entry.hash_set | standards.removed(entry)
+            existing = locked.get(release, frozenset())
+            locked[release] = existing | entry.hash_set | context.removed(entry)
     return tuple(
         ReleasePlan(address=address, version=version, locked=hashes) for (address, version), hashes in locked.items()
     )
@@ -193,12 +194,12 @@ def reviewed(
     *,
     judging: Judging | None = None,
 ) -> Review:
-    """The review of one lock file whose releases have all been audited; `judging` is shared by those of one run."""
-    judged = judging or Judging(settings)
-    made = ((entry, audits[entry.address, entry.version]) for entry in lock_file.entries)
+    """Build the review of a lock file from completed audits of all its providers."""
+    evaluator = judging or Judging(settings)
+    audited_entries = ((entry, audits[entry.address, entry.version]) for entry in lock_file.entries)
     providers = tuple(
-        judged.review(entry, audit, platforms=wanted_platforms(choice, audit), standards=standards)
-        for entry, audit in made
+        evaluator.review(entry, audit, platforms=wanted_platforms(choice, audit), standards=standards)
+        for entry, audit in audited_entries
     )
     return Review(
         lock_file=lock_file, settings=settings, platforms=choice.wanted, providers=providers, standards=standards
@@ -206,6 +207,6 @@ def reviewed(
 
 
 def audits_of(*reviews: Review) -> dict[LockedRelease, Audit]:
-    """Every audit of some reviews once, in the order of their lock files."""
+    """Return the distinct audits in the reviews, in lock file order."""
     audits = (provider.audit for review in reviews for provider in review.providers)
     return by_release(audit for audit in audits if audit is not None)

@@ -1,4 +1,4 @@
-"""The operator's CLI configuration, made ready for an audit: its sources, its credentials, its settings for HTTP."""
+"""Derive sources, credentials and HTTP settings from the CLI configuration."""
 
 from __future__ import annotations
 
@@ -33,33 +33,31 @@ if TYPE_CHECKING:
 
 _MOST_RETRIES: Final = 100
 _LONGEST_TIMEOUT: Final = 86_400
-"""Seconds; whoever writes more means “wait”."""
 
 
 class Configured(Struct, frozen=True, kw_only=True, dict=True):
-    """What the operator has set up, and where from."""
+    """A loaded Terraform or OpenTofu CLI configuration and its credential stores."""
 
     surroundings: Surroundings
     config: CliConfig
     installation: ProviderInstallation
-    """Also what the clients do by themselves where no file says anything."""
+    """The effective installation methods, including implied defaults."""
     tokens: TokenStore
     netrc: Netrc
     files: ConfigFiles = ON_DISK
-    """Where it was read, and is read on."""
     passed_over: tuple[str, ...] = ()
-    """Mirrors that are not asked, because the change under review can write them."""
+    """Mirrors that are not queried because the change under review can modify them."""
     _once: Lock = msgspec.field(default_factory=Lock)
 
     @classmethod
     def of(cls, surroundings: Surroundings, reach: Reach = NO_REACH, files: ConfigFiles = ON_DISK) -> Self:
-        """Read it; no helper is asked. It blocks. `config.checked` tells whether some file could not be read.
+        """Load the configuration without running credentials helpers. Performs blocking I/O.
 
-        What is in `reach` serves as far as `files` has it from elsewhere: mirrors there are passed over, and a helper
-        there is an error. Raises InputError.
+        Mirrors in `untrusted` are skipped, and a helper there raises InputError. Configuration files are read through
+        `files`. Call `config.raise_for_errors` to detect unreadable files.
         """
         config = load_cli_config(surroundings, files)
-        installation, passed_over = out_of_reach(effective_installation(config, surroundings), surroundings, reach)
+        installation, skipped_mirrors = out_of_reach(effective_installation(config, surroundings), surroundings, reach)
         refuse_helper(find_helper(config, surroundings), surroundings, reach)
         return cls(
             surroundings=surroundings,
@@ -69,16 +67,13 @@ class Configured(Struct, frozen=True, kw_only=True, dict=True):
             # A change under review can name any host, which would then receive the password of a "default" entry.
             netrc=load_netrc(surroundings, files, allow_default=not reach.roots),
             files=files,
-            passed_over=passed_over,
+            passed_over=skipped_mirrors,
         )
 
     @property
     def oci_credentials(self) -> OciCredentialStore:
-        """The credentials for OCI registries, for whoever asks one: one store, whichever threads ask first.
-
-        Two would read the files at two moments, and ask a helper twice.
-        """
-        with self._once:  # from Python 3.12 on, a cached property may be computed by several threads at a time
+        """The OCI credential store, shared by all threads so that files are read and helpers run only once."""
+        with self._once:  # cached_property is not thread-safe since Python 3.12.
             return self._oci_credentials
 
     @cached_property
@@ -87,24 +82,21 @@ class Configured(Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def sources(self) -> tuple[SourceSpec, ...]:
-        """What is asked when nobody names a source, in the order of the clients."""
+        """The default sources, in the order that `init` uses them."""
         return configured_sources(self.installation, self.surroundings)
 
     @property
     def used(self) -> UsedConfiguration:
-        """What a report says of it."""
+        """A summary of the configuration for reports."""
         return UsedConfiguration(files=self.config.used, replaced_hosts=tuple(sorted(self.services(Client.OPENTOFU))))
 
     def services(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
-        """What hosts offer according to `host` blocks, as a client reads them.
-
-        Of two spellings of a host, the last one counts.
-        """
+        """Return the services in `host` blocks as `client` reads them. The last block for a host wins."""
         blocks = (block for block in self.config.hosts if block.hostname is not None)
         return {block.hostname.ascii: block.services_to(client) for block in blocks if block.hostname is not None}
 
     def http(self, settings: HttpSettings) -> HttpSettings:
-        """The settings of the environment with those of the files, which already know whose word counts."""
+        """Apply the configured retry count and timeout. Environment precedence is already resolved in `config`."""
         protocols = self.config.registry_protocols
         retries, seconds = protocols.retry_count, protocols.request_timeout_seconds
         if retries is not None:
@@ -115,26 +107,25 @@ class Configured(Struct, frozen=True, kw_only=True, dict=True):
 
 
 def within(retries: int) -> int:
-    """A number of retries that was written by hand, as one that can be done."""
     return max(0, min(retries, _MOST_RETRIES))
 
 
 class ConfiguredOciCredentials(Struct, frozen=True):
-    """Hands the configuration's credentials to the protocol of OCI registries."""
+    """Adapter that supplies configured credentials to the OCI client."""
 
     configured: Configured
 
     def lookup(self, domain: str, repository: str) -> OciCredential | None:
-        """The credentials for a repository, or None to ask anonymously. Raises NoAnswerError. It may block."""
+        """Return the repository's credentials, or None for anonymous access. May block. Raises NoAnswerError."""
         from lockwarden.core.oci.credentials import OciCredential
 
-        answer = self.configured.oci_credentials.find(domain, repository)
-        match answer.credential:
+        result = self.configured.oci_credentials.find(domain, repository)
+        match result.credential:
             case None:
                 return None
             case BasicCredential(username=username, password=password):
-                return OciCredential(origin=answer.shown, username=username, password=password.expose())
+                return OciCredential(origin=result.shown, username=username, password=password.expose())
             case TokenCredential(access_token=token):
-                return OciCredential(origin=answer.shown, access_token=token.expose())
+                return OciCredential(origin=result.shown, access_token=token.expose())
             case _:
-                assert_never(answer.credential)
+                assert_never(result.credential)

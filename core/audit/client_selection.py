@@ -1,4 +1,4 @@
-"""Determines which clients' CLI configurations a run needs."""
+"""Determine which clients' CLI configurations a run needs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The sources that a CLI configuration names, and which of them serve a provider."""
+"""Convert installation methods to sources and select those that serve a provider."""
 
 from __future__ import annotations
 
@@ -33,19 +33,19 @@ if TYPE_CHECKING:
     from lockwarden.core.values.oci_templates import RepositoryNames
 
 ORIGINS: Final = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
-"""Every provider's own origin registry, as the clients have it without any configuration."""
+"""The default source: each provider's origin registry."""
 
 
 def configured_sources(installation: ProviderInstallation, surroundings: Surroundings) -> tuple[SourceSpec, ...]:
-    """One source for each installation method, in the clients' order."""
+    """Return one source per installation method, in order."""
     return tuple(_spec(method, surroundings) for method in installation.methods)
 
 
 def _spec(method: Method, surroundings: Surroundings) -> SourceSpec:
     match method:
         case Direct():
-            asked = replace(method, unless_in=_out_of_reach(method.unless_in, surroundings))
-            return ORIGINS if asked == Direct(origin=BY_DEFAULT) else replace(ORIGINS, method=asked)
+            direct = replace(method, unless_in=_out_of_reach(method.unless_in, surroundings))
+            return ORIGINS if direct == Direct(origin=BY_DEFAULT) else replace(ORIGINS, method=direct)
         case FilesystemMirror():
             kind, location = SourceKind.FILESYSTEM_MIRROR, str(surroundings.absolute(method.path))
         case NetworkMirror():
@@ -58,17 +58,17 @@ def _spec(method: Method, surroundings: Surroundings) -> SourceSpec:
 
 
 def _out_of_reach(folders: Iterable[str], surroundings: Surroundings) -> tuple[str, ...]:
-    """The implied mirrors that may keep the origin from being asked, as they do with the clients.
+    """Drop implied mirrors under the working directory, so that they cannot replace the origin registry.
 
-    Those below the working folder may not. Whoever writes the lock file there could write them too, and the audit
-    would hold the one against the other.
+    The lock file's author could write those mirrors too, and comparing the two would prove nothing.
     """
-    here = Path(surroundings.directory)
-    return tuple(folder for folder in folders if not Path(str(surroundings.absolute(folder))).is_relative_to(here))
+    cwd = Path(surroundings.directory)
+    return tuple(
+        directory for directory in folders if not Path(str(surroundings.absolute(directory))).is_relative_to(cwd)
+    )
 
 
 def _shown(mirror: NetworkMirror) -> str:
-    """Where a mirror is asked, without secrets."""
     import httpx
 
     try:
@@ -78,7 +78,7 @@ def _shown(mirror: NetworkMirror) -> str:
 
 
 def repository_names(location: str, method: Method | None) -> RepositoryNames:
-    """How an OCI mirror leads from a provider to its repository. Raises InputError for a template that cannot."""
+    """Return an OCI mirror's repository template. Raises InputError if it is invalid."""
     if isinstance(method, OciMirror):
         return method.template
     from lockwarden.core.values.oci_templates import UriTemplate
@@ -89,7 +89,7 @@ def repository_names(location: str, method: Method | None) -> RepositoryNames:
 def is_served(
     spec: SourceSpec, address: ProviderAddress, *, reader: Client | None = None, holds: Holds = folder_holds
 ) -> bool:
-    """Whether a source is asked for a provider, as the `reader` of the configuration has it. It may block."""
+    """Return whether the source serves the provider under `reader`'s rules. May block."""
     return spec.method is None or serves(spec.method, address, reader=reader, holds=holds)
 
 
@@ -101,37 +101,35 @@ def with_sources(
     reader: Client | None = None,
     holds: Holds = folder_holds,
 ) -> ReleasePlan:
-    """The release with the sources that serve its provider; `sources` gives all of them by id, the first one first.
+    """Return the plan with the sources that serve its provider, or with a problem if none does. May block.
 
-    Where they are `chained`, a client goes through them in this order. Of several that are the same place, the first
-    one counts. When none serves the provider, that is a problem of the
-    release. It may block.
+    `sources` maps IDs to sources in priority order, and the first of any duplicates wins. `chained` means that `init`
+    tries them in this order.
     """
     chosen: dict[tuple[SourceKind, str], str] = {}
     for id_, spec in sources.items():
         if is_served(spec, release.address, reader=reader, holds=holds):
             chosen.setdefault((spec.kind, spec.location), id_)
     problems = release.problems if chosen else (*release.problems, not_served(release.address, reader))
-    chain = tuple(chosen.values()) if chained and len(chosen) > 1 else ()  # a single source is judged by itself
+    chain = tuple(chosen.values()) if chained and len(chosen) > 1 else ()  # A single source needs no chain.
     return replace(release, sources=frozenset(chosen.values()), chain=chain, problems=problems)
 
 
 def are_the_clients(installation: ProviderInstallation, surroundings: Surroundings) -> bool:
-    """Whether the sources of an installation are all that a client would go through, and no others.
+    """Return whether the audit uses exactly the sources that `init` would.
 
-    They are not where an origin is asked that a client would leave out for what lies below the working folder.
+    They differ if an implied mirror under the working directory would make `init` skip the origin registry.
     """
     origins = (method for method in installation.methods if isinstance(method, Direct))
     return all(_out_of_reach(origin.unless_in, surroundings) == origin.unless_in for origin in origins)
 
 
 def not_served(address: ProviderAddress, reader: Client | None = None) -> Problem:
-    """That no source serves a provider, as the `reader` of the configuration has it."""
-    nobody = "no client can" if reader is None else f"{CLIENT_NAMES[reader]} cannot"
+    subject = "no client can" if reader is None else f"{CLIENT_NAMES[reader]} cannot"
     return Problem(
         code=ProblemCode.NO_SOURCE,
         severity=Severity.WARNING,
-        message=f"no installation method of the CLI configuration serves {address}, so nothing was asked, and {nobody}"
+        message=f"no installation method of the CLI configuration serves {address}, so nothing was asked, and {subject}"
         " install it here",
         hint=Hint(
             f"“lockwarden config {address}” shows all methods; name a source, such as --source direct, to check it",
@@ -141,14 +139,14 @@ def not_served(address: ProviderAddress, reader: Client | None = None) -> Proble
 
 
 def overridden(release: ReleasePlan, installation: ProviderInstallation) -> ReleasePlan:
-    """The release with a note when the configuration replaces its provider with a build on this machine."""
-    folder = installation.dev_overrides.get(release.address)
-    if folder is None:
+    """Add a note to the plan if `dev_overrides` replaces its provider with a local build."""
+    override = installation.dev_overrides.get(release.address)
+    if override is None:
         return release
     note = Problem(
         code=ProblemCode.DEV_OVERRIDE,
         severity=Severity.NOTE,
-        message=f"{folder.origin} replaces {release.address} with what is in {folder.value}",
+        message=f"{override.origin} replaces {release.address} with what is in {override.value}",
         hint="the clients do not hold this provider against the lock file here; elsewhere they do",
     )
     return replace(release, chain=(), problems=(*release.problems, note))

@@ -1,4 +1,4 @@
-"""Opens an evidence bundle, so that an audit is answered from it and nobody is asked."""
+"""Open and authenticate an evidence bundle for an offline audit."""
 
 from __future__ import annotations
 
@@ -24,20 +24,20 @@ SIGNERS_OPTION: Final = "--evidence-signers"
 SIGNERS_VARIABLE: Final = "LOCKWARDEN_EVIDENCE_SIGNERS"
 _MAX_SIGNATURE: Final = 64 * 1024
 _MOST_DAYS: Final = 36_500
-"""A hundred years: more would be no limit, and overflow a date."""
+"""100 years. The cap prevents date overflow."""
 
 
 class EvidenceTrust(Struct, frozen=True, kw_only=True):
-    """Whose evidence the operator takes."""
+    """Requirements for trusting an evidence bundle."""
 
     signers: str | None = None
-    """A file that names who may vouch; None for what the environment says."""
+    """Path of an allowed signers file, or None to use the environment variable."""
     max_age: timedelta | None = None
-    """Nobody vouches for what is older; None for any age."""
+    """Older bundles are treated as unauthenticated. None means no limit."""
 
 
 def read_age(days: int | None) -> timedelta | None:
-    """How old evidence may be. Raises InputError."""
+    """Validate `--evidence-max-age`. Raises InputError."""
     if days is None:
         return None
     if not 1 <= days <= _MOST_DAYS:
@@ -49,32 +49,31 @@ def read_age(days: int | None) -> timedelta | None:
 
 
 def open_evidence(path: str, runtime: Runtime, trust: EvidenceTrust, *, directory: Path) -> OpenedEvidence:
-    """Read a bundle, and see who vouches for it.
+    """Read a bundle and check its signature.
 
-    Raises InputError for what is no bundle, for a signature that is not over it, and for a list that cannot be used.
-    Success does not say that anybody vouches: that stands in `recorded`.
+    Raises InputError for an invalid bundle, a mismatched signature or an unusable allowed signers file. Success does
+    not mean that the bundle is authenticated: check `recorded`.
     """
     data = _content(path, MAX_SIZE)
     if data is None:
         raise InputError(f"the evidence {path} is not there", hint="check its name")
     signature, now = _content(f"{path}{SUFFIX}", _MAX_SIGNATURE), runtime.now()
-    vouched = vouching_for(data, signature, _signers(trust.signers, runtime, directory), name=path, now=now)
+    authentication = vouching_for(data, signature, _signers(trust.signers, runtime, directory), name=path, now=now)
     replayer = Replayer(read_bundle(data, path), path)
-    vouched = in_time(vouched, replayer.made, now, max_age=trust.max_age)
+    authentication = in_time(authentication, replayer.made, now, max_age=trust.max_age)
     recorded = RecordedEvidence(
         digest=replayer.digest,
         made=replayer.made,
         age=now - replayer.made,
         tool=replayer.tool,
-        signer=vouched.signer,
-        fingerprint=vouched.fingerprint,
-        doubt=vouched.doubt,
+        signer=authentication.signer,
+        fingerprint=authentication.fingerprint,
+        doubt=authentication.doubt,
     )
     return OpenedEvidence(name=path, replayer=replayer, recorded=recorded)
 
 
 def _signers(option: str | None, runtime: Runtime, directory: Path) -> AllowedSigners | None:
-    """The list that the operator names; None where they name none."""
     for path, chosen_by in ((option, SIGNERS_OPTION), (runtime.environ.get(SIGNERS_VARIABLE), SIGNERS_VARIABLE)):
         if path is None:
             continue
@@ -91,14 +90,14 @@ def _signers(option: str | None, runtime: Runtime, directory: Path) -> AllowedSi
 
 
 def _content(path: str, limit: int) -> bytes | None:
-    """The bytes of a file, one more than the limit at most; None where there is none. Raises InputError."""
+    """Read up to `limit + 1` bytes, or return None if the file is missing. Raises InputError."""
     try:
-        with os.fdopen(open_to_read(Path(path), follow=True), "rb") as opened:
-            if not stat.S_ISREG(os.fstat(opened.fileno()).st_mode):
+        with os.fdopen(open_to_read(Path(path), follow=True), "rb") as stream:
+            if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
                 raise InputError(f"{path} cannot be read: it is no file", hint="name a file")
-            return opened.read(limit + 1)
+            return stream.read(limit + 1)
     except FileNotFoundError:
         return None
     except (OSError, ValueError) as error:
-        why = error.strerror if isinstance(error, OSError) else "it is no path"
-        raise InputError(f"{path} cannot be read: {why}", hint="check its name") from error
+        reason = error.strerror if isinstance(error, OSError) else "it is no path"
+        raise InputError(f"{path} cannot be read: {reason}", hint="check its name") from error

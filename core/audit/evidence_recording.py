@@ -1,4 +1,4 @@
-"""Records an audit as it runs, and makes an evidence bundle of it."""
+"""Record an audit as an evidence bundle."""
 
 from __future__ import annotations
 
@@ -29,22 +29,22 @@ _HOMES: Final = ("HOME", "TMPDIR", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DAT
 
 
 def recorder_for(options: AuditOptions, runtime: Runtime, directory: Path) -> Recorder:
-    """A recorder that has heard nothing yet. It keeps the names of this machine's folders out of the bundle."""
-    folders = (str(path) for path in (directory, runtime.cache_folder, runtime.state_folder) if path is not None)
-    named = (spec.location for spec in runtime.sources_for(options) if spec.kind in _FOLDERS)
-    roots = (*folders, *named, *(runtime.environ.get(name, "") for name in _HOMES))
+    """Create a recorder that redacts local paths from the bundle."""
+    directories = (str(path) for path in (directory, runtime.cache_folder, runtime.state_folder) if path is not None)
+    source_directories = (spec.location for spec in runtime.sources_for(options) if spec.kind in _FOLDERS)
+    roots = (*directories, *source_directories, *(runtime.environ.get(name, "") for name in _HOMES))
     return Recorder(now=runtime.now, roots=tuple(root.rstrip("/") for root in roots if root.rstrip("/")))
 
 
 class RecordedPlan:
-    """Tells a recorder which releases are audited, and by what they are served."""
+    """Records the audited releases and the sources that serve them."""
 
     def __init__(self, recorder: Recorder) -> None:
         self._recorder = recorder
         self._names: dict[str, str] = {}
 
     def sources(self, refs: Iterable[SourceRef], specs: Mapping[str, SourceSpec]) -> None:
-        """Note the sources. Of a folder only its name is told."""
+        """Record the sources, omitting the paths of local directories."""
         for ref in refs:
             name = self._name(ref)
             mirror = specs[ref.id].method
@@ -65,7 +65,7 @@ class RecordedPlan:
         specs: Mapping[str, SourceSpec],
         client: Client,
     ) -> None:
-        """Note what each release is served by."""
+        """Record which sources serve each release."""
         for release in releases:
             served = [ref for ref in refs if release.sources is None or ref.id in release.sources]
             for ref in served:
@@ -75,33 +75,33 @@ class RecordedPlan:
                 address=str(release.address),
                 version=str(release.version),
                 sources=sorted(map(self._name, served)),
-                chain=[self._names.get(each, each) for each in release.chain],
+                chain=[self._names.get(source_id, source_id) for source_id in release.chain],
             )
             self._recorder.plan(client, record)
 
     def reading(self, ref: SourceRef, reading: FolderReading) -> FolderReading:
-        """The same folder, and what is found there is written down."""
+        """Wrap a directory reader so that its results are recorded."""
         return RecordingFolder(reading, self._recorder, self._name(ref))
 
     def _name(self, ref: SourceRef) -> str:
-        """The source's id; where that is the path of a folder, one that says nothing."""
+        """Return the source's ID, or a placeholder if the ID is a local path."""
         if ref.id not in self._names:
-            told = ref.kind not in _FOLDERS or not Path(ref.id).is_absolute()
-            self._names[ref.id] = ref.id if told else f"folder {len(self._names) + 1}"
+            is_safe = ref.kind not in _FOLDERS or not Path(ref.id).is_absolute()
+            self._names[ref.id] = ref.id if is_safe else f"folder {len(self._names) + 1}"
         return self._names[ref.id]
 
     def _note_repository(self, ref: SourceRef, spec: SourceSpec, address: ProviderAddress) -> None:
         try:
             repository = repository_of(repository_names(ref.location, spec.method), address)
         except InputError:
-            return  # it has none, then or later
+            return  # The provider has no repository during replay either.
         self._recorder.sources[self._name(ref)].repositories[str(address)] = str(repository)
 
 
 def made_bundle(
     recorder: Recorder, loaded: Iterable[Loaded], choice: PlatformChoice, runtime: Runtime, *, tool: str
 ) -> bytes:
-    """The bytes of a bundle with all that was heard in the audit of some lock files. Raises BundleTooLargeError."""
+    """Serialize the recorded audit as a bundle. Raises BundleTooLargeError."""
     lock_files = [file.lock_file for file in loaded if file.lock_file is not None]
     runtimes = {file.client: runtime.select_client(file.client) for file in lock_files}
     services = {

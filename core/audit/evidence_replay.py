@@ -1,7 +1,4 @@
-"""An evidence bundle that was opened: what an audit over it is, and what answers in everybody's place.
-
-The audit is planned as it was then, and marked as what it is.
-"""
+"""Replay an audit from an evidence bundle, and mark its results as recorded."""
 
 from __future__ import annotations
 
@@ -33,16 +30,16 @@ if TYPE_CHECKING:
 
 
 class OpenedEvidence(Struct, frozen=True, kw_only=True):
-    """A bundle that was read, and what is known of who vouches for it."""
+    """A parsed evidence bundle and its authentication status."""
 
     name: str
     replayer: Replayer
     recorded: RecordedEvidence
 
     def hold(self, lock_files: Iterable[LockFile]) -> None:
-        """Raise InputError for a lock file that the bundle was not made for, by its SHA-256.
+        """Raise InputError if a lock file's SHA-256 is not listed in the bundle.
 
-        Its answers may lack what that file needs, and silence would look like an answer.
+        The bundle may lack responses for such a file, and a missing response could be mistaken for a result.
         """
         for file in lock_files:
             if lock_file_digest(file.data) not in self.replayer.lock_files:
@@ -53,9 +50,9 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
                 )
 
     def options(self, options: AuditOptions, *, platforms_named: bool) -> AuditOptions:
-        """The options of a run over it: what the audit was that it was made of, but for platforms that are named.
+        """Return options with the bundle's sources and platforms instead of the user's settings.
 
-        So neither the sources nor the platforms are those of the user's settings.
+        Explicitly requested platforms are preserved.
         """
         plan = self.replayer.plan
         choice = PlatformChoice(wanted=plan.platforms, explain=plan.explain, every=plan.every)
@@ -72,35 +69,33 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
 
     @property
     def note(self) -> str:
-        """What a run over it says of that, in a sentence without a full stop."""
-        told = f"{self.name} is evidence recorded on {self.recorded.when}"
-        return told if self.recorded.vouched else f"{told}; {self.recorded.doubt}"
+        """A notice that the run uses recorded evidence."""
+        message = f"{self.name} is evidence recorded on {self.recorded.when}"
+        return message if self.recorded.vouched else f"{message}; {self.recorded.doubt}"
 
     def names(self, ref: SourceRef) -> RecordedNames:
-        """How an OCI mirror led from providers to their repositories."""
         return RecordedNames(ref.location.removeprefix("oci://"), self.replayer.plan.repositories[ref.id])
 
     def folder(self, ref: SourceRef) -> FolderReading:
-        """What a folder held."""
-        told = self.replayer.folders.get(ref.id)
-        return told or RecordedFolder(FolderRecord(source=ref.id, searches=[]))
+        reader = self.replayer.folders.get(ref.id)
+        return reader or RecordedFolder(FolderRecord(source=ref.id, searches=[]))
 
 
 class RecordedNames(Struct, frozen=True):
-    """Leads from a provider to its repository as a bundle has it."""
+    """The provider-to-repository mapping recorded for an OCI mirror."""
 
     text: str
     repositories: Mapping[ProviderAddress, OciRepository]
 
     def expand(self, address: ProviderAddress) -> OciRepository:
-        """The repository of a provider. Raises InputError where the bundle has none."""
+        """Return the provider's repository. Raises InputError if none was recorded."""
         if address not in self.repositories:
             raise InputError("it is not in the evidence")
         return self.repositories[address]
 
 
 def as_planned(release: ReleasePlan, served: Served | None) -> ReleasePlan:
-    """The release with the sources that served it then; one that was not looked at is asked for at all of them."""
+    """Restrict the plan to its recorded sources. A release that was not recorded uses all sources."""
     if served is None:
         return release
     problems = release.problems if served.sources else (*release.problems, not_served(release.address))
@@ -108,12 +103,12 @@ def as_planned(release: ReleasePlan, served: Served | None) -> ReleasePlan:
 
 
 async def run_recorded(plan: AuditPlan, report: Report, recorded: RecordedEvidence) -> tuple[Audit, ...]:
-    """As `run_audit` does; every audit says on which evidence it rests."""
+    """Call `run_audit` and attach the evidence bundle's details to each audit."""
 
-    def marked(event: AuditEvent) -> None:
+    def report_recorded(event: AuditEvent) -> None:
         if isinstance(event, ProviderAudited):
             event = replace(event, audit=as_recorded(event.audit, recorded))
         report(event)
 
-    audits = await run_audit(plan, marked)
+    audits = await run_audit(plan, report_recorded)
     return tuple(as_recorded(audit, recorded) for audit in audits)

@@ -1,6 +1,6 @@
-"""The sources that are asked over the network, through one HTTP client, so that nothing is asked twice.
+"""Create network sources that share one HTTP client, which deduplicates requests.
 
-Each kind of source is imported only where there is one.
+Optional source kinds are imported lazily.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ _NAME: Final = "lockwarden"
 
 
 class Network:
-    """Makes the sources that ask servers; they share connections, tokens, and what is known of hosts."""
+    """Factory for sources that share connections, tokens and service discovery results."""
 
     def __init__(self, *, options: AuditOptions, runtime: Runtime, http: HttpClient, store: PackageStore) -> None:
         self._options = options
@@ -51,7 +51,7 @@ class Network:
         self._verifiers: dict[Client, SignatureVerifier] = {}
 
     def registry(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
-        """The providers' origin registries. Raises ToolError when gpg is missing."""
+        """Create the source for origin registries. Raises ToolError if gpg is missing."""
         source = RegistrySource(
             self._http_for(method, settings.client),
             self._store,
@@ -64,7 +64,6 @@ class Network:
         return TellsTokens(source, lambda address: self.http.token_hosts(address.hostname.ascii))
 
     def network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> Source:
-        """A network mirror."""
         from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 
         mirror = method if isinstance(method, NetworkMirror) else None
@@ -85,13 +84,12 @@ class Network:
         return TellsTokens(source, lambda _: self.http.token_hosts(host))
 
     def oci_mirror(self, ref: SourceRef, names: RepositoryNames, settings: ClientSettings) -> Source:
-        """A mirror in an OCI registry."""
         from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 
         return OciMirrorSource(self.oci_registries, self._store, names, settings, id=ref.id)
 
     async def repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
-        """The repositories that a template could lead to. Raises as `fitting_repositories` does."""
+        """List the registry's repositories that match a template. Catalog errors propagate."""
         from lockwarden.core.oci.catalog import fitting_repositories
 
         return await fitting_repositories(self.oci_registries, names)
@@ -116,7 +114,7 @@ class Network:
 
     @cached_property
     def oci_registries(self) -> Registries:
-        """All OCI registries of this runner, so that a token is asked for once."""
+        """Shared OCI registry clients, so that each token is requested once."""
         from lockwarden.core.oci.registry import Registries, RegistryRules
 
         options = self._options
@@ -125,7 +123,7 @@ class Network:
 
     @cached_property
     def _probes(self) -> Probes:
-        """What is asked to tell one protocol from the other, so that no host is asked twice."""
+        """Shared protocol detection, so that each host is probed once."""
         return Probes(self.http)
 
     def _verifier_for(self, client: Client) -> SignatureVerifier:
@@ -136,7 +134,7 @@ class Network:
 
 
 class _Nobody(httpx.AsyncBaseTransport):
-    """Stands for the network where nobody is to be asked."""
+    """A transport that cannot send requests, used during replay."""
 
 
 def _tape(runtime: Runtime) -> Tape:
@@ -151,7 +149,7 @@ def _tape(runtime: Runtime) -> Tape:
 async def opened_network(
     options: AuditOptions, runtime: Runtime, store: PackageStore, report: Report
 ) -> AsyncIterator[Network]:
-    """The network until the block ends; no connection is left behind."""
+    """Yield a `Network` and close its connections on exit."""
     settings = HttpSettings.from_environment(
         runtime.environ,
         user_agent=f"{_NAME}/{__version__}",

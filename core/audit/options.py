@@ -1,4 +1,4 @@
-"""What an operator can say about an audit; the same words for every command, read into values once."""
+"""Parse and validate the audit options that all commands share."""
 
 from __future__ import annotations
 
@@ -23,45 +23,43 @@ if TYPE_CHECKING:
 AUTO: Final = "auto"
 EVERY: Final = "all"
 MOST_JOBS: Final = 64
-"""Packages at the same time; more would only ask more of the servers."""
+"""Limit on concurrent downloads. More would only add server load."""
 DEFAULT_TIMEOUT: Final = AuditLimits().seconds
 MOST_SECONDS: Final = 24 * 3600
-"""The longest time limit that an option takes: a day."""
 
 
 class AuditOptions(Struct, frozen=True, kw_only=True):
-    """How an audit is to be done."""
+    """Validated audit options."""
 
     sources: tuple[SourceSpec, ...]
-    """In the order in which they were given, each once; empty for what the CLI configuration says."""
+    """Distinct sources in command-line order. Empty to use the CLI configuration."""
     platforms: PlatformChoice
     offline: bool = False
-    """Nothing is asked over the network."""
     keep_cache: bool = True
-    """Packages and facts about them are taken from the user's cache and kept there."""
+    """Whether to read and write the user's package and metadata cache."""
     fresh: bool = False
-    """What the cache knows already is fetched and computed anew."""
+    """Whether to download and hash packages again even if they are cached."""
     jobs: int = DEFAULT_JOBS
     timeout: float = DEFAULT_TIMEOUT
-    """Seconds for each release; what was not asked by then stays unchecked."""
+    """Time limit per release, in seconds. Hashes not verified in time remain unchecked."""
     insecure_hosts: frozenset[str] = frozenset()
-    """Hosts that may be spoken to over plain HTTP."""
+    """Hosts for which plain HTTP is allowed."""
     token_hosts: frozenset[str] = frozenset()
-    """Token servers that may see the credentials of OCI registries on other hosts."""
+    """Token servers that may receive credentials for OCI registries on other hosts."""
     attestations: tuple[GivenBundle, ...] = ()
-    """Signatures that were given as files."""
+    """Sigstore bundles from `--attestations`."""
     policy: str | None = None
-    """The policy file that was named; None to look for one."""
+    """An explicit policy file, or None to search for one."""
     base: str = ""
-    """The revision to compare lock files with; none when it is empty."""
+    """The revision to compare with, or empty for no comparison."""
     client: Client | None = None
-    """By whose rules lock files are read and judged; None for whoever each names."""
+    """The client whose rules apply, or None to detect it for each lock file."""
     settings: UsedSettings | None = None
-    """The user's settings, where sources or platforms are theirs."""
+    """The user's settings, if they supplied the sources or platforms."""
 
 
 class GivenOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The options of the command line as they were written; what was left out has its default."""
+    """Unvalidated command-line options. Field names match the click parameters."""
 
     source: tuple[str, ...] = ()
     platform: tuple[str, ...] = ()
@@ -82,14 +80,14 @@ class GivenOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
 
 
 def given_options(words: Mapping[str, object]) -> GivenOptions:
-    """The options by the names that the command line has for them. Raises msgspec.ValidationError for another name."""
+    """Convert click parameters. Raises msgspec.ValidationError for an unknown name."""
     return convert(words, GivenOptions)
 
 
 def read_options(given: GivenOptions, *, directory: Path, current: Platform) -> AuditOptions:
-    """The options as values; `directory` is where relative folders start, `current` this machine's platform.
+    """Validate the options, raising InputError for the first invalid one.
 
-    Raises InputError, with a hint, for the first that cannot be used.
+    Relative paths are resolved against `directory`. `current` is this machine's platform.
     """
     hosts = insecure_hosts(given.insecure_http)
     specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in given.source)
@@ -124,24 +122,24 @@ def _attestations(names: tuple[str, ...], directory: Path) -> tuple[GivenBundle,
 
 
 def insecure_hosts(named: tuple[str, ...]) -> frozenset[str]:
-    """The hosts that may be spoken to over plain HTTP, in comparison form. Raises InputError."""
+    """Normalize `--insecure-http` values. Raises InputError."""
     return frozenset(_host("--insecure-http", text, example="mirror.example.test") for text in named)
 
 
 def token_hosts(named: tuple[str, ...]) -> frozenset[str]:
-    """The token servers that may see credentials, in comparison form. Raises InputError."""
+    """Normalize `--token-host` values. Raises InputError."""
     return frozenset(_host("--token-host", text, example="auth.example.test") for text in named)
 
 
 def platform_choice(words: tuple[str, ...], *, current: Platform) -> PlatformChoice:
-    """Which platforms are looked at.
+    """Parse `--platform` values. Raises InvalidPlatformError.
 
-    `auto` is this machine's and as many more as it takes to explain what is locked. `all` is every platform of the
-    release. Platforms that are named alone are exactly those. Raises InvalidPlatformError.
+    `auto` selects the current platform and any others needed to explain the locked hashes. `all` selects every platform
+    of the release. Otherwise, only the listed platforms are selected.
     """
-    named = frozenset(_platform(word) for word in words if word not in {AUTO, EVERY})
-    automatic = {current} if AUTO in words or not named else set()
-    return PlatformChoice(wanted=named | automatic, explain=AUTO in words, every=EVERY in words)
+    explicit = frozenset(_platform(value) for value in words if value not in {AUTO, EVERY})
+    automatic = {current} if AUTO in words or not explicit else set()
+    return PlatformChoice(wanted=explicit | automatic, explain=AUTO in words, every=EVERY in words)
 
 
 def _platform(word: str) -> Platform:

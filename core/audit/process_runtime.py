@@ -38,33 +38,33 @@ _FOLDERS = frozenset((SourceKind.FILESYSTEM_MIRROR, SourceKind.PLUGIN_CACHE, Sou
 
 
 def guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
-    """This process's runtime, with the CLI configuration that is found from its folder. It prints nothing.
+    """Build the runtime with the CLI configuration for the current directory. Prints nothing.
 
-    With a base, nothing counts that the change in the working trees of `paths` can write: it is taken from the base,
-    passed over, or refused. Raises CliConfigError when a file of the configuration cannot be read: then nobody knows
-    which sources are meant. Raises InputError for what is refused.
+    With `--base`, the working trees of `paths` are untrusted. Configuration inside them is read from the base revision,
+    skipped, or rejected with InputError. Raises CliConfigError for an unreadable configuration file, because the
+    intended sources are then unknown.
     """
     paths = tuple(paths) or (".",)
-    reach = Reach.of(paths, recursive=recursive) if options.base else NO_REACH
+    untrusted = Reach.of(paths, recursive=recursive) if options.base else NO_REACH
     directory = str(Path.cwd())
-    environ = guarded(environment(), directory, reach)
+    environ = guarded(environment(), directory, untrusted)
     if site.ENABLE_USER_SITE:
-        refuse_user_site(site.getusersitepackages(), directory, reach)
+        refuse_user_site(site.getusersitepackages(), directory, untrusted)
     for source in options.sources:
-        check_source(source, directory, reach)
-    files = _at_base(reach, options.base, environ, directory) if reach.roots else None
-    surroundings = Surroundings.of_process(environ)
+        check_source(source, directory, untrusted)
+    files = _at_base(untrusted, options.base, environ, directory) if untrusted.roots else None
+    client_env = Surroundings.of_process(environ)
 
     @functools.cache
     def load_configuration(client: Client) -> Configured:
-        configured = Configured.of(replace(surroundings, client=client), reach, files or ON_DISK)
+        configured = Configured.of(replace(client_env, client=client), untrusted, files or ON_DISK)
         configured.config.checked()
         if files is not None:
             configured.oci_credentials.files()  # Reject credential files in the working tree before any request.
         return configured
 
     clients: tuple[Client, ...] = (options.client or Client.OPENTOFU,)
-    per_client = options.client is None and has_opentofu_only_files(surroundings, (files or ON_DISK).exists)
+    per_client = options.client is None and has_opentofu_only_files(client_env, (files or ON_DISK).exists)
     if per_client:
         from lockwarden.core.audit.client_selection import detect_clients
 
@@ -75,7 +75,7 @@ def guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursi
     runtime = replace(
         own_runtime(environ, configurations[0]),
         load_configuration=load_configuration if per_client else None,
-        reach=reach,
+        reach=untrusted,
         diagnostics=tuple(dict.fromkeys(diagnostics)),
         notes=tuple(dict.fromkeys(note for configured in configurations for note in _notes(configured, files))),
     )
@@ -89,7 +89,7 @@ def _at_base(reach: Reach, base: str, environ: Mapping[str, str], directory: str
 
 
 def own_runtime(environ: Mapping[str, str], configured: Configured) -> Runtime:
-    """This process's own clock, proxies and folders, with an environment and a CLI configuration."""
+    """Build a runtime with the real clock, proxies and user directories."""
     return Runtime(
         environ=environ,
         now=clock,
@@ -102,13 +102,13 @@ def own_runtime(environ: Mapping[str, str], configured: Configured) -> Runtime:
 
 
 def check_source(source: SourceSpec, directory: str | Path, reach: Reach) -> None:
-    """Raises InputError for a folder that the change under review can write."""
+    """Raise InputError if the source is a directory that the change under review can modify."""
     if source.kind in _FOLDERS:
         refuse_source(source.location, directory, reach)
 
 
 def finder_for(options: AuditOptions, runtime: Runtime) -> StandardsFinder:
-    """What finds policy, approvals and base of lock files here."""
+    """Create the loader for policies, approvals and base revisions."""
     return StandardsFinder(
         environ=runtime.environ,
         directory=Path.cwd(),
@@ -127,25 +127,24 @@ def _notes(configured: Configured, files: AtBase | None) -> Iterator[str]:
 
 
 def _without_cache_in_reach(runtime: Runtime, directory: str) -> Runtime:
-    """The runtime, without its cache where the change under review could write there."""
-    folders = (runtime.cache_folder, runtime.state_folder)
-    in_reach = [
-        folder for folder in folders if folder is not None and runtime.reach.entered(folder, directory) is not None
+    paths = (runtime.cache_folder, runtime.state_folder)
+    untrusted_paths = [
+        path for path in paths if path is not None and runtime.reach.entered(path, directory) is not None
     ]
-    if not in_reach:
+    if not untrusted_paths:
         return runtime
-    # Facts of earlier runs, and the key that seals them: whoever writes both can write any fact.
-    note = f"{in_reach[0]} lies in the working tree, so nothing is kept there"
+    # An attacker who controls the cached metadata and its authentication key can forge any result.
+    note = f"{untrusted_paths[0]} lies in the working tree, so nothing is kept there"
     return replace(runtime, cache_folder=None, state_folder=None, notes=(*runtime.notes, note))
 
 
 def prepare_cache(runtime: Runtime, options: AuditOptions, warn: Callable[[Diagnostic], None]) -> Runtime:
     """Create the cache directories. If they are unusable, call `warn` and return a runtime without a cache."""
     cache, state = runtime.cache_folder, runtime.state_folder
-    if cache is not None and options.keep_cache and (why := _unusable(cache)):
+    if cache is not None and options.keep_cache and (reason := _unusable(cache)):
         warn(
             Diagnostic(
-                message=f"the cache {cache} cannot be used: {why}",
+                message=f"the cache {cache} cannot be used: {reason}",
                 hint="it goes on without one; XDG_CACHE_HOME names a folder for it",
                 severity=Severity.WARNING,
             )
@@ -157,11 +156,11 @@ def prepare_cache(runtime: Runtime, options: AuditOptions, warn: Callable[[Diagn
 
 
 def _unusable(cache: Path) -> str:
-    for folder in (cache / PACKAGES, cache / FACTS):
+    for directory in (cache / PACKAGES, cache / FACTS):
         try:
-            make_private(folder)
+            make_private(directory)
         except OSError as error:
-            return f"{folder.name}: {error.strerror or 'it cannot be made'}"
-        if not os.access(folder, os.W_OK):
-            return f"{folder.name}: it cannot be written to"
+            return f"{directory.name}: {error.strerror or 'it cannot be made'}"
+        if not os.access(directory, os.W_OK):
+            return f"{directory.name}: it cannot be written to"
     return ""

@@ -1,4 +1,4 @@
-"""What earlier runs saw of origin registries' releases, as far as a lock file has a hash of them."""
+"""Look up locked hashes in the origin registry releases cached by earlier runs."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from lockwarden.core.values.versions import Version
 
 
 class SeenReleases:
-    """The releases that this user's runs have seen, each provider's read once. Everything here blocks."""
+    """Releases seen in earlier runs, read once per provider. All methods perform blocking I/O."""
 
     def __init__(self, kept: KnownReleases) -> None:
         self._kept = kept
@@ -27,7 +27,7 @@ class SeenReleases:
 
     @classmethod
     def at(cls, folder: Path | None, state: Path | None) -> Self | None:
-        """Those in a folder of the user's cache, sealed with the key in `state`; None where nothing was kept."""
+        """Open the history in a cache directory, authenticated by the key in `state`. Return None if there is none."""
         if folder is None or state is None or not (folder / RELEASES).is_dir():
             return None
         key = UserKey.at(state / KEY_FILE)
@@ -35,32 +35,32 @@ class SeenReleases:
 
     @classmethod
     def of_run(cls, options: AuditOptions, runtime: Runtime) -> Self | None:
-        """Those that a run believes: none where it keeps nothing, or computes all anew."""
+        """Open the history, or return None with `--no-cache` or `--fresh`."""
         return cls.at(runtime.cache_folder, runtime.state_folder) if options.keep_cache and not options.fresh else None
 
     def of(self, lock_file: LockFile) -> Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]:
-        """What is known of the providers that have a hash of another version's package, own versions included."""
-        found = {}
+        """Return all matching releases of each provider that locks a hash from another version."""
+        matches = {}
         for entry in lock_file.providers:
             if entry.address not in self._read:
                 self._read[entry.address] = self._kept.of(entry.address)
-            ways = [release for release in self._read[entry.address] if entry.hash_set & release.hashes]
-            if any(release.version != entry.version for release in ways):
+            releases = [release for release in self._read[entry.address] if entry.hash_set & release.hashes]
+            if any(release.version != entry.version for release in releases):
                 origin = entry.address.hostname.display
-                found[entry.address] = tuple(
+                matches[entry.address] = tuple(
                     LockedElsewhere.seen(
                         release.version, entry.hash_set & release.hashes, origin=origin, on=release.on.date()
                     )
-                    for release in ways
+                    for release in releases
                 )
-        return found
+        return matches
 
     def keep(self, audits: Iterable[Audit], *, now: float) -> None:
-        """Remember what the origins vouched for, `now` in seconds since 1970."""
+        """Record the hashes that origin registries authenticated. `now` is a Unix timestamp."""
         for audit in audits:
             signers = signers_of(audit)
             self._kept.add(audit.address, audit.version, vouched_for(audit), now=now, signers=signers)
 
     def states(self, address: ProviderAddress, version: Version) -> tuple[KnownRelease, ...]:
-        """All that is known of one release, the earliest first."""
+        """Return every recorded state of a release, oldest first."""
         return self._kept.states(address, version)

@@ -1,6 +1,4 @@
-"""Which platforms are wanted: what was asked for, what the policies name, what was looked at; and whether a lock file
-came to hold a hash of the package of each that was named. Pure.
-"""
+"""Resolve the requested platforms and find those with no locked hash. Performs no I/O."""
 
 from __future__ import annotations
 
@@ -24,61 +22,60 @@ _LATER: Final = "look at what the report says of it, and lock again"
 
 
 def policy_choice(choice: PlatformChoice, standards: Iterable[Standards]) -> PlatformChoice:
-    """With automatic platforms, those that the policies name are wanted, too."""
+    """Add the platforms that the policies require, if the selection is automatic."""
     if not choice.explain:
         return choice
     return replace(choice, wanted=choice.wanted.union(*(context.policy.platforms for context in standards)))
 
 
 def wanted_platforms(choice: PlatformChoice, audit: Audit) -> frozenset[Platform]:
-    """The platforms whose hashes the lock file should hold: those that were named, or every one that was looked at."""
+    """Return the platforms that the lock file should cover, expanding `all` to every audited platform."""
     if not choice.every:
         return choice.wanted
-    return choice.wanted | {package.platform for answer in audit.source_answers for package in answer.packages}
+    return choice.wanted | {package.platform for result in audit.source_answers for package in result.packages}
 
 
 class NotLocked(Struct, frozen=True, kw_only=True):
-    """A platform that was asked for and that an entry holds no hash for, as far as that is known."""
+    """A requested platform for which a provider has no known locked hash."""
 
     address: ProviderAddress
     platform: Platform
     heard: bool
-    """Whether a source answered for its package. Where none did, a locked hash may well be of it."""
+    """Whether any source responded for the package. If not, a locked hash may still match it."""
     why: str
-    """What the sources said of its package, or why they said nothing."""
     hint: str
 
 
 def named_ones(choice: PlatformChoice, current: Platform) -> frozenset[Platform]:
-    """The platforms that were named; with automatic ones this machine's is not, as far as that can be told."""
+    """Return the explicitly requested platforms. With `auto`, the current platform is assumed to be implicit."""
     return choice.wanted - {current} if choice.explain else choice.wanted
 
 
 def not_locked(review: Review, named: Iterable[Platform]) -> Iterator[NotLocked]:
-    """Each provider of a review after its audit, and each named platform whose package it has no hash of."""
-    asked = sorted(named, key=by_popularity)
+    """Yield each provider and requested platform whose package matches no locked hash."""
+    requested = sorted(named, key=by_popularity)
     for provider in review.providers:
-        source_answers = () if provider.audit is None else provider.audit.source_answers
-        known = frozenset[Platform]().union(*(answer.platforms or () for answer in source_answers))
-        for platform in asked:
-            packages = [package for answer in source_answers if (package := answer.package(platform)) is not None]
+        source_results = () if provider.audit is None else provider.audit.source_answers
+        available = frozenset[Platform]().union(*(result.platforms or () for result in source_results))
+        for platform in requested:
+            packages = [package for result in source_results if (package := result.package(platform)) is not None]
             if any(package.hashes & provider.entry.hash_set for package in packages):
                 continue
-            # Where no source has the release, or answers, none speaks of its packages, and what each says counts.
-            told: Sequence[SourceAnswer | PackageFacts] = packages or source_answers
-            unheard = _SILENT if packages else _SILENT | {Outcome.NOT_THERE}
-            heard = not told or any(each.outcome not in unheard for each in told)
+            # If no source responds or has the release, there are no package results. Use the source results instead.
+            results: Sequence[SourceAnswer | PackageFacts] = packages or source_results
+            inconclusive = _SILENT if packages else _SILENT | {Outcome.NOT_THERE}
+            has_response = not results or any(result.outcome not in inconclusive for result in results)
             details = [package.detail or package.client_refusal for package in packages]
-            if not heard and not packages:
-                details = [f"{result.source.id}: {result.detail}" for result in source_answers if result.detail]
-            hints = dict.fromkeys(each.hint for each in told if each.hint)
-            meant = meant_platform(platform, provider.audit)
+            if not has_response and not packages:
+                details = [f"{result.source.id}: {result.detail}" for result in source_results if result.detail]
+            hints = dict.fromkeys(result.hint for result in results if result.hint)
+            suggestion = meant_platform(platform, provider.audit)
             yield NotLocked(
                 address=provider.address,
                 platform=platform,
-                heard=heard,
+                heard=has_response,
                 why="; ".join(dict.fromkeys(detail for detail in details if detail)),
-                hint=_hint(platform, known, meant) if heard else join_hints(hints) or _LATER,
+                hint=_hint(platform, available, suggestion) if has_response else join_hints(hints) or _LATER,
             )
 
 

@@ -1,7 +1,4 @@
-"""Runs audits: makes sources of what the operator chose, over one HTTP client and one store of packages.
-
-The app and the commands run their audits through the same `AuditRunner`. What asks servers is in `network`.
-"""
+"""Run audits against the selected sources. The TUI and the commands share `AuditRunner`."""
 
 from __future__ import annotations
 
@@ -41,7 +38,7 @@ if TYPE_CHECKING:
 
 
 class AuditRunner:
-    """Runs audits with one HTTP client and one package store, so that nothing is fetched twice while it is open."""
+    """Runs audits with one HTTP client and one package store, so nothing is downloaded twice."""
 
     def __init__(
         self,
@@ -53,7 +50,7 @@ class AuditRunner:
         report: Report,
         seen: SeenReleases | None = None,
     ) -> None:
-        """`network` is None where nothing may be asked over it, `seen` where nothing is kept."""
+        """`network` is None when offline. `history` is None when caching is disabled."""
         self._seen = seen
         self._options = options
         self._place = runtime
@@ -75,20 +72,19 @@ class AuditRunner:
         settings: ClientSettings,
         report: Report | None = None,
     ) -> tuple[Audit, ...]:
-        """Audit some releases against some sources; the audits come back in the order of the releases.
+        """Audit the releases and return the results in the same order.
 
-        `report` hears of it instead of whoever hears of everything else. Raises ToolError when gpg is missing and some
-        source needs it.
+        `report` overrides the runner's event callback. Raises ToolError if a source needs gpg and it is missing.
         """
         refs = name_sources(specs)
-        chosen = {ref.id: spec for ref, spec in zip(refs, specs, strict=True)}
-        served = await asyncio.to_thread(self._served, releases, chosen, settings)
+        specs_by_id = {ref.id: spec for ref, spec in zip(refs, specs, strict=True)}
+        planned = await asyncio.to_thread(self._served, releases, specs_by_id, settings)
         if self._recorded is not None:
-            self._recorded.sources(refs, chosen)
-            self._recorded.releases(served, refs, chosen, settings.client)
+            self._recorded.sources(refs, specs_by_id)
+            self._recorded.releases(planned, refs, specs_by_id, settings.client)
         plan = AuditPlan(
-            releases=served,
-            sources=tuple(self._source(ref, chosen[ref.id].method, settings) for ref in refs),
+            releases=planned,
+            sources=tuple(self._source(ref, specs_by_id[ref.id].method, settings) for ref in refs),
             platforms=platforms,
             jobs=self._options.jobs,
             limits=AuditLimits(seconds=self._options.timeout),
@@ -105,22 +101,22 @@ class AuditRunner:
         return audits
 
     async def repositories(self, names: RepositoryNames) -> tuple[OciRepository, ...]:
-        """The repositories of an OCI mirror's registry that its template could lead to.
+        """List the OCI repositories that match a mirror's template.
 
-        Raises NotThereError when there is no such list, NoAnswerError and BadAnswerError when it could not be had.
+        Raises a SourceError if the registry has no catalog, is unreachable or returns an invalid response.
         """
         return await self._network.repositories(names)
 
     def _served(
         self, releases: Sequence[ReleasePlan], specs: Mapping[str, SourceSpec], settings: ClientSettings
     ) -> tuple[ReleasePlan, ...]:
-        """The releases with the sources that serve them. It blocks."""
+        """Attach to each release the sources that serve it. Performs blocking I/O."""
         if self._place.evidence is not None:
-            then = self._place.evidence.replayer.plan.served
+            recorded = self._place.evidence.replayer.plan.served
             from lockwarden.core.audit.evidence_replay import as_planned
 
             return tuple(
-                as_planned(release, then.get((settings.client, release.address, release.version)))
+                as_planned(release, recorded.get((settings.client, release.address, release.version)))
                 for release in releases
             )
         configured = self._place.configured
@@ -158,14 +154,14 @@ class AuditRunner:
                 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
                 from lockwarden.core.sources.local.reading import OnDisk
 
-                reading = self._reading(ref, OnDisk(Path(ref.location), self._store))
-                return FilesystemMirrorSource(Path(ref.location), self._store, id=ref.id, reading=reading)
+                reader = self._reading(ref, OnDisk(Path(ref.location), self._store))
+                return FilesystemMirrorSource(Path(ref.location), self._store, id=ref.id, reading=reader)
             case SourceKind.PLUGIN_CACHE | SourceKind.INSTALLED:
                 from lockwarden.core.sources.local.reading import OnDisk
                 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
 
-                reading = self._reading(ref, OnDisk(Path(ref.location)))
-                return UnpackedProvidersSource(Path(ref.location), kind=ref.kind, id=ref.id, reading=reading)
+                reader = self._reading(ref, OnDisk(Path(ref.location)))
+                return UnpackedProvidersSource(Path(ref.location), kind=ref.kind, id=ref.id, reading=reader)
             case SourceKind.OCI_MIRROR:
                 names = repository_names(ref.location, method) if evidence is None else evidence.names(ref)
                 return self._network.oci_mirror(ref, names, settings)
@@ -173,7 +169,7 @@ class AuditRunner:
                 assert_never(ref.kind)
 
     def _reading(self, ref: SourceRef, folder: FolderReading) -> FolderReading:
-        """The folder of a source, as it is to be read here."""
+        """Return the live, recording or replaying reader for a directory source."""
         if self._place.evidence is not None:
             return self._place.evidence.folder(ref)
         return folder if self._recorded is None else self._recorded.reading(ref, folder)
@@ -181,21 +177,23 @@ class AuditRunner:
 
 @asynccontextmanager
 async def audit_runner(options: AuditOptions, runtime: Runtime, report: Report) -> AsyncIterator[AuditRunner]:
-    """A runner that is open until the block ends, and leaves no connection and no temporary file behind."""
+    """Yield a runner, then close its connections and remove its temporary files."""
     store_type = PackageStore
     if options.fresh:
         from lockwarden.core.cache.fresh_packages import FreshPackageStore
 
         store_type = FreshPackageStore
-    folder = runtime.cache_folder if options.keep_cache else None
-    key = None if folder is None or runtime.state_folder is None else UserKey.at(runtime.state_folder / KEY_FILE)
-    async with store_type(folder, key=key, now=lambda: runtime.now().timestamp()) as store:
+    cache_dir = runtime.cache_folder if options.keep_cache else None
+    key = None if cache_dir is None or runtime.state_folder is None else UserKey.at(runtime.state_folder / KEY_FILE)
+    async with store_type(cache_dir, key=key, now=lambda: runtime.now().timestamp()) as store:
         if options.offline:
             yield AuditRunner(options=options, runtime=runtime, network=None, store=store, report=report)
             return
-        # What speaks to servers is imported only by those who do.
+        # Imported lazily so that offline runs do not load the HTTP stack.
         from lockwarden.core.audit.network import opened_network
 
-        seen = None if key is None or folder is None else SeenReleases(KnownReleases(folder / RELEASES, key))
+        history = None if key is None or cache_dir is None else SeenReleases(KnownReleases(cache_dir / RELEASES, key))
         async with opened_network(options, runtime, store, report) as network:
-            yield AuditRunner(options=options, runtime=runtime, network=network, store=store, report=report, seen=seen)
+            yield AuditRunner(
+                options=options, runtime=runtime, network=network, store=store, report=report, seen=history
+            )

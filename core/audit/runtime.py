@@ -1,4 +1,4 @@
-"""What surrounds an audit: the process's environment, clock and folders, or those that a demo or a test made up."""
+"""The external dependencies of an audit: environment, clock, directories and network."""
 
 from __future__ import annotations
 
@@ -36,44 +36,44 @@ if TYPE_CHECKING:
 
 
 class Runtime(Struct, frozen=True, kw_only=True):
-    """What surrounds an audit: the process's, or one that the demo made up."""
+    """Dependencies supplied by the process, the demo or a test."""
 
     environ: Mapping[str, str]
     now: Callable[[], datetime]
-    """The time, in UTC."""
+    """Returns the current UTC time."""
     cache_folder: Path | None
-    """Where packages and facts are kept; None to keep none."""
+    """Location of cached packages and metadata. None disables caching."""
     state_folder: Path | None = None
-    """Where the user's own key lies; without one, no facts outlive an audit."""
+    """Location of the cache authentication key. Without it, metadata is not persisted."""
     proxies: Callable[[], Mapping[str, str]] = dict
-    """Gives the proxies to go through, by scheme, and by `no` the hosts that are asked without one."""
+    """Returns proxy URLs by scheme. The key `no` lists hosts that bypass the proxy."""
     second_reader: SecondReader = msgspec.field(default_factory=SecondReader)
-    """Confirms what lock files say that are not in the form that the clients write."""
+    """Independent parser that cross-checks lock files that are not in canonical format."""
     transport: httpx.AsyncBaseTransport | None = None
-    """Answers instead of the network, when given."""
+    """Replaces the network if set."""
     oci_credentials: OciCredentialsLookup | None = None
-    """Knows the credentials for OCI registries; without it they are asked anonymously."""
+    """None for anonymous access to OCI registries."""
     configured: Configured | None = None
-    """The operator's CLI configuration; without it there are no tokens, and the origin registries are asked."""
+    """The CLI configuration. If None, origin registries are queried without tokens."""
     load_configuration: Callable[[Client], Configured] | None = None
     """Returns a client's own CLI configuration. None if `configured` applies to every lock file."""
     diagnostics: tuple[Diagnostic, ...] = ()
     """Problems in the CLI configurations of the clients in this run."""
     recorder: Recorder | None = None
-    """Hears of all that is asked and answered, when given."""
+    """Records every request and response if set."""
     evidence: OpenedEvidence | None = None
-    """Answers instead of everybody, when given."""
+    """Replaces all sources with recorded responses if set."""
     workers: Callable[[HttpSettings], AbstractAsyncContextManager[PackagesElsewhere]] | None = None
-    """Opens the way to workers that fetch and hash packages in this process's place, when given."""
+    """Connects to remote workers that download and hash packages."""
     reach: Reach = NO_REACH
-    """What the change under review can write."""
+    """Paths that the change under review can modify."""
     report: Report = ignore
-    """Hears which servers are asked about modules; of providers each audit tells who runs it."""
+    """Receives events for module requests. Provider audits have their own callback."""
     notes: tuple[str, ...] = ()
-    """What of the configuration does not count for being in its reach, in sentences without a full stop."""
+    """Notices for the user, such as configuration that was ignored as untrusted."""
 
     def answered_by(self, evidence: OpenedEvidence) -> Runtime:
-        """The same over evidence: nothing of the CLI configuration counts there, and no secret is looked up."""
+        """Return a runtime that replays `evidence` and uses no CLI configuration or credentials."""
         return replace(
             self, evidence=evidence, configured=None, oci_credentials=None, notes=(*self.notes, evidence.note)
         )
@@ -86,19 +86,19 @@ class Runtime(Struct, frozen=True, kw_only=True):
         return replace(self, configured=configured, oci_credentials=ConfiguredOciCredentials(configured))
 
     def sources_for(self, options: AuditOptions) -> tuple[SourceSpec, ...]:
-        """The sources that were named, or else those that the CLI configuration names."""
+        """Return the explicit sources, or else those from the CLI configuration."""
         configured = (ORIGINS,) if self.configured is None else self.configured.sources
         return options.sources or configured
 
     def used_configuration(self, options: AuditOptions) -> UsedConfiguration | None:
-        """What of configuration and settings a run goes by; None where no configuration was looked for."""
+        """Return the CLI configuration and user settings in effect, or None if neither was loaded."""
         used = None if self.configured is None else self.configured.used
         if options.settings is None:
             return used
         return replace(used or UsedConfiguration(), settings=options.settings)
 
     def settings_of(self, lock_file: LockFile) -> ClientSettings:
-        """By whose rules a lock file is judged here."""
-        # Terraform is never a guess: without a header it is so by the operator's word.
-        named = lock_file.client is Client.TERRAFORM or client_named_in(lock_file.data) is not None
-        return ClientSettings.from_environment(self.environ, client=lock_file.client, named=named)
+        """Return the client rules that apply to a lock file."""
+        # Terraform is never the fallback, so it came from the header or from --client.
+        is_explicit = lock_file.client is Client.TERRAFORM or client_named_in(lock_file.data) is not None
+        return ClientSettings.from_environment(self.environ, client=lock_file.client, named=is_explicit)

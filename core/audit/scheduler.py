@@ -1,7 +1,7 @@
-"""Runs the sources side by side and returns audits; tells what happens through one `report` callable.
+"""Query sources concurrently and emit progress events through a `report` callback.
 
-A source that fails is a value in a answer. Cancelling an audit keeps what is known: a release whose audit was under
-way is reported with what was not asked marked as such.
+Source failures are returned as results, not raised. On cancellation, audits in progress are reported with their
+remaining checks marked as skipped.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ if TYPE_CHECKING:
     from lockwarden.core.signing.cosign.attestations import GivenBundle
 
 DEFAULT_JOBS: Final = 8
-"""Packages that are fetched and hashed at the same time."""
+"""Number of packages downloaded and hashed concurrently."""
 _RELEASES_AT_ONCE: Final = 16
-"""Releases whose documents are asked for at the same time: nearly all of that is waiting."""
+"""Higher than the download limit because metadata requests mostly wait on the network."""
 _CANCELLED: Final = "the audit was cancelled before it was asked"
 
 
@@ -47,61 +47,59 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     version: Version
     locked: frozenset[Hash]
     sources: frozenset[str] | None = None
-    """Ids of the sources that serve the provider; None for all. The others are no part of its audit."""
+    """IDs of the sources to query, or None for all."""
     chain: tuple[str, ...] = ()
-    """Ids of the sources that are a client's installation methods, in its order; empty where they are no chain."""
+    """Source IDs in the order that `init` tries them. Empty unless they are the client's installation methods."""
     problems: tuple[Problem, ...] = ()
-    """What is known before any source is asked; it becomes part of the audit."""
+    """Problems found during planning, to include in the audit."""
 
 
 class PlatformChoice(Struct, frozen=True, kw_only=True):
-    """Which platforms' packages are looked at."""
+    """The platforms to audit."""
 
     wanted: frozenset[Platform]
-    """Always looked at; their hashes are the ones that a lock file should hold."""
+    """Platforms that are always audited and that the lock file should cover."""
     explain: bool = False
-    """Look at as many more as it takes to explain every locked `h1`, the likeliest first."""
+    """Audit more platforms, most likely first, until every locked `h1` is explained."""
     every: bool = False
-    """Look at every platform of the release."""
 
 
 class AuditPlan(Struct, frozen=True, kw_only=True):
-    """What to audit, against which sources, for which platforms."""
+    """The releases, sources and platforms of an audit run."""
 
     releases: tuple[ReleasePlan, ...]
     sources: tuple[Source, ...]
     platforms: PlatformChoice
     jobs: int = DEFAULT_JOBS
-    """Packages that are downloaded and hashed at the same time."""
     limits: AuditLimits = msgspec.field(default_factory=AuditLimits)
-    """What each release may cost."""
+    """Resource limits per release."""
     bundles: tuple[GivenBundle, ...] = ()
-    """Signatures that the operator gives as files, for whatever release they are about."""
+    """Sigstore bundles from `--attestations`, for any of the releases."""
 
 
 async def run_audit(plan: AuditPlan, report: Report) -> tuple[Audit, ...]:
-    """Audit every release of the plan; the audits come back in the plan's order, whatever finished first.
+    """Audit every release and return the results in plan order.
 
-    Every audit is also reported when it ends. Cancelling reports those under way with what is known of them.
+    Each audit is also reported when it finishes. On cancellation, partial results are reported.
     """
     report(AuditPlanned(releases=tuple((release.address, release.version) for release in plan.releases)))
-    at_once = asyncio.Semaphore(_RELEASES_AT_ONCE)
+    release_slots = asyncio.Semaphore(_RELEASES_AT_ONCE)
     slots = asyncio.Semaphore(plan.jobs)
     total = Total()
     timeouts = ReleaseTimeouts()
 
-    async def one(release: ReleasePlan) -> Audit:
-        async with at_once:
+    async def audit_release(release: ReleasePlan) -> Audit:
+        async with release_slots:
             return await _ReleaseAudit(plan, release, report, slots, total).run(timeouts)
 
     async with asyncio.TaskGroup() as group:
-        tasks = [group.create_task(one(release)) for release in plan.releases]
+        tasks = [group.create_task(audit_release(release)) for release in plan.releases]
     report(AuditFinished())
     return tuple(task.result() for task in tasks)
 
 
 class _ReleaseAudit(Struct, dict=True):
-    """The audit of one release while it runs."""
+    """Mutable state of one release's audit."""
 
     plan: AuditPlan
     release: ReleasePlan
@@ -126,7 +124,7 @@ class _ReleaseAudit(Struct, dict=True):
                 if self.plan.platforms.explain:
                     await self._explain()
         except TimeoutError:
-            # A source's own would come in the group of errors of the tasks that it was raised in.
+            # This is the release timeout. A source's own TimeoutError would arrive in an ExceptionGroup.
             self.out_of_time = True
         finally:
             audit = self.audit()
@@ -134,12 +132,12 @@ class _ReleaseAudit(Struct, dict=True):
         return audit
 
     async def _open_all(self) -> None:
-        first = sorted(self.plan.platforms.wanted, key=by_popularity)
+        platforms = sorted(self.plan.platforms.wanted, key=by_popularity)
 
         async def open_one(source: Source) -> None:
             release = self.release
             self.opened[source.ref.id] = await source.open(
-                release.address, release.version, platforms=first, report=self.report
+                release.address, release.version, platforms=platforms, report=self.report
             )
 
         async with asyncio.TaskGroup() as group:
@@ -148,8 +146,8 @@ class _ReleaseAudit(Struct, dict=True):
 
     def _wanted(self, source: str) -> frozenset[Platform]:
         choice = self.plan.platforms
-        every = self.opened[source].platforms if choice.every else None
-        return choice.wanted | (every or frozenset())
+        available = self.opened[source].platforms if choice.every else None
+        return choice.wanted | (available or frozenset())
 
     async def _check(self, packages: Iterable[tuple[str, Platform]]) -> None:
         async def check_one(source: str, platform: Platform) -> None:
@@ -162,17 +160,17 @@ class _ReleaseAudit(Struct, dict=True):
                 group.create_task(check_one(source, platform))
 
     async def _explain(self) -> None:
-        """Look at further platforms until every locked `h1` is explained or none is left."""
+        """Check more platforms until every locked `h1` is explained or no platform remains."""
         round_size = 0
         while unexplained := self._unexplained():
             source = self._explainer()
             if source is None:
                 return
-            likely = self._likely(source, unexplained)
-            if not likely:
+            candidates = self._likely(source, unexplained)
+            if not candidates:
                 return
             round_size = max(len(unexplained), 2 * round_size)
-            await self._check((source, platform) for platform in likely[:round_size])
+            await self._check((source, platform) for platform in candidates[:round_size])
 
     def _unexplained(self) -> frozenset[Hash]:
         evidence = Evidence(self.audit(), self.plan.platforms.wanted)
@@ -185,8 +183,7 @@ class _ReleaseAudit(Struct, dict=True):
         )
 
     def _explainer(self) -> str | None:
-        """The source whose packages decide: the origin if it is among the sources and knows the release, else the
-        first that has platforms left to look at."""
+        """Return the origin registry unless it lacks the release, else the first source with unchecked platforms."""
         for source in self.sources:
             if source.ref.is_origin and self.opened[source.ref.id].source_answer().outcome is not Outcome.NOT_THERE:
                 return source.ref.id
@@ -204,7 +201,7 @@ class _ReleaseAudit(Struct, dict=True):
         )
 
     def audit(self) -> Audit:
-        """What is known so far, in the order of the sources."""
+        """Return the results so far, in source order."""
         return Audit(
             address=self.release.address,
             version=self.release.version,
@@ -235,12 +232,12 @@ class _ReleaseAudit(Struct, dict=True):
 
     def _timeout_problem(self) -> Problem:
         unopened = [source.ref.id for source in self.sources if source.ref.id not in self.opened]
-        silent = f"; no answer by then: {', '.join(unopened)}" if unopened else ""
+        unresponsive = f"; no answer by then: {', '.join(unopened)}" if unopened else ""
         return Problem(
             code=ProblemCode.AUDIT_OUT_OF_TIME,
             severity=Severity.WARNING,
             message=f"the audit of {self.release.address} {self.release.version} was ended after"
-            f" {self.plan.limits.seconds:g} seconds, before everything was asked{silent}",
+            f" {self.plan.limits.seconds:g} seconds, before everything was asked{unresponsive}",
             hint=Hint(
                 "what is missing stays unchecked; give it more time with --timeout, or look why a source is slow",
                 Action.RAISE_TIMEOUT_OR_INVESTIGATE,
@@ -254,14 +251,14 @@ class _ReleaseAudit(Struct, dict=True):
             return SourceAnswer(
                 source=source.ref, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask, cause=cause
             )
-        answer = release.source_answer()
-        if answer.outcome is not Outcome.ANSWERED:
-            return answer
-        missing = self._wanted(source.ref.id) - {package.platform for package in answer.packages}
-        unasked = tuple(
+        result = release.source_answer()
+        if result.outcome is not Outcome.ANSWERED:
+            return result
+        missing = self._wanted(source.ref.id) - {package.platform for package in result.packages}
+        skipped = tuple(
             PackageFacts(
                 platform=platform, outcome=Outcome.NOT_ASKED, detail=self._why_unasked, hint=self._to_ask, cause=cause
             )
             for platform in sorted(missing, key=by_popularity)
         )
-        return replace(answer, packages=(*answer.packages, *unasked))
+        return replace(result, packages=(*result.packages, *skipped))

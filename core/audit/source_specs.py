@@ -1,4 +1,4 @@
-"""Turns what an operator wrote for `--source` into a source's kind and place, and gives every source a short name."""
+"""Parse `--source` values and assign each source a short ID."""
 
 from __future__ import annotations
 
@@ -29,23 +29,22 @@ _FORMS: Final = (
 
 
 class SourceSpec(Struct, frozen=True, kw_only=True):
-    """A source that the operator chose: its kind and where it is."""
+    """The kind and location of a selected source."""
 
     kind: SourceKind
     location: str
-    """A URL that ends in a slash, an absolute path, `oci://` and the template of an OCI mirror's repositories, or
-    `direct` for each provider's own origin registry."""
+    """A URL with a trailing slash, an absolute path, an `oci://` repository template, or `direct`."""
     method: Method | None = None
-    """What the CLI configuration says of it; None when the operator named it, so that it serves every provider."""
+    """The configured installation method. None for an explicit source, which serves every provider."""
     id: str = ""
-    """The name that it has already; empty where it is given one."""
+    """A preassigned ID, or empty to generate one."""
 
 
 def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[str] = frozenset()) -> SourceSpec:
-    """Read one `--source`; relative folders are relative to `directory`, and folders must exist.
+    """Parse one `--source` value. Raises InputError.
 
-    `insecure_hosts` (`host` or `host:port` in comparison form) may be spoken to over plain HTTP, beside this machine
-    itself. Raises InputError.
+    Directories must exist and are resolved against `directory`. Plain HTTP is allowed only for loopback and
+    `insecure_hosts` (normalized `host` or `host:port`).
     """
     if not text.strip() or "\0" in text or len(text) > MAX_LENGTH:
         raise InputError("a source must be given as a text of at most a few thousand characters", hint=_FORMS)
@@ -60,26 +59,26 @@ def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[s
             return SourceSpec(kind=SourceKind.OCI_MIRROR, location=oci_mirror_location(text[match.end() :]))
         location = network_mirror_location(text, scheme, insecure_hosts, forms=_FORMS)
         return SourceSpec(kind=SourceKind.NETWORK_MIRROR, location=location)
-    folder = _folder(text, directory)
-    installed = PurePath(folder).parts[-2:] == _INSTALLED
-    return SourceSpec(kind=SourceKind.INSTALLED if installed else SourceKind.FILESYSTEM_MIRROR, location=folder)
+    source_dir = _folder(text, directory)
+    installed = PurePath(source_dir).parts[-2:] == _INSTALLED
+    return SourceSpec(kind=SourceKind.INSTALLED if installed else SourceKind.FILESYSTEM_MIRROR, location=source_dir)
 
 
 def _folder(text: str, directory: Path) -> str:
     path = directory / text
     try:
-        found = path.is_dir()
+        exists = path.is_dir()
     except OSError:
-        found = False
-    if not text or not found:
-        like_url = "/" in text and "." in text.split("/", maxsplit=1)[0].strip(".")
-        hint = f"if it is a network mirror, write https://{text}" if like_url else _FORMS
+        exists = False
+    if not text or not exists:
+        looks_like_url = "/" in text and "." in text.split("/", maxsplit=1)[0].strip(".")
+        hint = f"if it is a network mirror, write https://{text}" if looks_like_url else _FORMS
         raise InputError(f"“{text}” is not a source: there is no such folder", hint=hint)
     return str(absolute_folder(text, directory))
 
 
 def name_sources(specs: Sequence[SourceSpec]) -> tuple[SourceRef, ...]:
-    """A reference for each spec, in their order: the id is short, and no two are equal."""
+    """Return a reference with a short, unique ID for each spec, in order."""
     taken: set[str] = set()
     refs: list[SourceRef] = []
     for spec in specs:
@@ -90,7 +89,7 @@ def name_sources(specs: Sequence[SourceSpec]) -> tuple[SourceRef, ...]:
 
 
 def _names(spec: SourceSpec) -> Iterator[str]:
-    """Names for a source, the shortest first, without end."""
+    """Yield an endless sequence of possible IDs, shortest first."""
     names = [spec.id] if spec.id else list(_natural_names(spec))
     yield from names
     number = 2
@@ -108,10 +107,10 @@ def _natural_names(spec: SourceSpec) -> Iterator[str]:
         case SourceKind.DIRECT:
             yield DIRECT
         case SourceKind.INSTALLED | SourceKind.PLUGIN_CACHE | SourceKind.FILESYSTEM_MIRROR:
-            parts_ = PurePath(spec.location).parts
-            if parts_[-2:] != _INSTALLED and parts_[-1] != DIRECT:
-                yield parts_[-1]
-            yield "/".join(parts_[-2:])
+            path_parts = PurePath(spec.location).parts
+            if path_parts[-2:] != _INSTALLED and path_parts[-1] != DIRECT:
+                yield path_parts[-1]
+            yield "/".join(path_parts[-2:])
             yield spec.location
         case _:
             assert_never(spec.kind)

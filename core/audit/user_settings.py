@@ -1,7 +1,7 @@
-"""The user's settings: a TOML file of their own, from its bytes to values, or to everything that is wrong with it.
+"""Parse and validate the user's TOML settings file.
 
-They say how things look, and where audits ask by default. They are never read from the repository under review
-(`cli/shared/user_settings.py`), and reports name them where they decided whom an audit asks.
+Settings control appearance and the default sources and platforms. They are never read from the repository under review
+(see `cli/shared/user_settings.py`). Reports cite the file when it determined the sources.
 """
 
 from __future__ import annotations
@@ -30,11 +30,10 @@ from lockwarden.core.values.terminals import Signs, When
 from lockwarden.core.values.text_encoding import decode_text
 
 MAX_BYTES: Final = 64 * 1024
-"""Size of the file."""
 NAMES: Final = ("theme", "signs", "color", "editor", "sources", "platforms", "columns", "keys")
 AUTO: Final = "auto"
 COLUMNS: Final = ("platform", "signed-by", "registry", "local")
-"""Those of the table of hashes that can be left out; the others are what a decision is made by."""
+"""Optional columns of the hash table. The others are needed to make a decision."""
 _AT_LINE: Final = LatePattern(r" \(at (?:line (\d+), column \d+|end of document)\)$")
 _TYPOGRAPHIC: Final = LatePattern(r"[\u00a0\u200b\u2018\u2019\u201c\u201d]")
 _KEY: Final = r"""(?:[A-Za-z0-9_-]+|"[^"\n]*"|'[^'\n]*')"""
@@ -44,35 +43,35 @@ _T = TypeVar("_T", bound=StrEnum)
 
 
 class UserSettings(Struct, frozen=True, kw_only=True):
-    """What the user has set; what they have not is left to whoever asks."""
+    """Parsed user settings. Callers supply the defaults for unset values."""
 
     path: str = ""
-    """Of the file; empty without one."""
+    """Empty if there is no settings file."""
     digest: str = ""
-    """`sha256:` and the digits, of the whole file."""
+    """The file's digest, as `sha256:HEX`."""
     theme: str = ""
-    """Empty for what fits the terminal."""
+    """Empty to match the terminal."""
     signs: Signs | None = None
     color: When | None = None
     editor: str = ""
     sources: tuple[SourceSpec, ...] = ()
-    """Empty for what the CLI configuration says."""
+    """Empty to use the CLI configuration."""
     platforms: PlatformChoice | None = None
     columns: tuple[str, ...] = COLUMNS
     keys: Mapping[str, str] = msgspec.field(default_factory=lambda: MappingProxyType({}))
-    """By the name of what they do, the keys that do it."""
+    """Key bindings by action name."""
     lines: Mapping[str, int] = msgspec.field(default_factory=lambda: MappingProxyType({}))
-    """By the name of an entry, such as `theme` or `keys.review.decide`, where it stands."""
+    """Line numbers by setting name, such as `theme` or `keys.review.decide`."""
 
     def fault(self, entry: str, message: str, *, hint: str = "") -> SettingsError:
-        """The error for an entry that only who uses it can find fault with."""
+        """Build the error for a setting that the caller validates."""
         return SettingsError(path=self.path, diagnostics=(_diagnostic(self.lines, entry, message, hint),))
 
 
 def read_user_settings(
     data: bytes, *, path: Path, current: Platform, insecure_hosts: frozenset[str] = frozenset()
 ) -> UserSettings:
-    """Read settings. Relative folders in them are relative to the file's own. Raises SettingsError with all faults."""
+    """Parse settings, resolving paths against the file's directory. Raises SettingsError with every problem."""
     reader = _Reader(data, path, current, insecure_hosts)
     settings = reader.settings()
     if reader.faults:
@@ -83,11 +82,11 @@ def read_user_settings(
 
 
 def nearest(word: str, known: Collection[str]) -> str:
-    """A hint that names what may have been meant, and else what there is."""
+    """Return a hint with the closest valid choice, or with all choices if none is close."""
     from difflib import get_close_matches
 
-    found = get_close_matches(word, known, n=1, cutoff=0.5)
-    return f"did you mean {found[0]}?" if found else f"there are {', '.join(known)}"
+    matches = get_close_matches(word, known, n=1, cutoff=0.5)
+    return f"did you mean {matches[0]}?" if matches else f"there are {', '.join(known)}"
 
 
 def _diagnostic(lines: Mapping[str, int], entry: str, message: str, hint: str) -> Diagnostic:
@@ -95,7 +94,7 @@ def _diagnostic(lines: Mapping[str, int], entry: str, message: str, hint: str) -
 
 
 class _Reader:
-    """The values of one file, and what is wrong with it."""
+    """Parses one settings file and collects its errors."""
 
     def __init__(self, data: bytes, path: Path, current: Platform, insecure_hosts: frozenset[str]) -> None:
         self._path, self._current, self._insecure_hosts = path, current, insecure_hosts
@@ -104,7 +103,7 @@ class _Reader:
         self.faults: list[Diagnostic] = []
 
     def settings(self) -> UserSettings:
-        """The settings, as far as they can be read."""
+        """Return the valid settings and add any problems to `errors`."""
         document = self._document()
         for name in document.keys() - set(NAMES):
             self._object(name, "there is no such setting", nearest(name, NAMES))
@@ -137,13 +136,13 @@ class _Reader:
             self.faults.append(Diagnostic(line=line, message="it is not UTF-8", hint="save it as UTF-8"))
             return {}
         except (tomllib.TOMLDecodeError, RecursionError) as error:
-            found = _AT_LINE.search(str(error))
-            line = 0 if found is None else int(found[1] or self._data.rstrip().count(b"\n") + 1)
-            why = reveal(_AT_LINE.sub("", str(error)))
+            match = _AT_LINE.search(str(error))
+            line = 0 if match is None else int(match[1] or self._data.rstrip().count(b"\n") + 1)
+            reason = reveal(_AT_LINE.sub("", str(error)))
             hint = "“lockwarden settings” prints what it may look like"
             if pasted := _TYPOGRAPHIC.search("".join(text.split("\n")[line - 1 : line])):
-                why += f" (the line contains a {unicodedata.name(pasted[0]).lower()})"
-            self.faults.append(Diagnostic(line=line, message=f"it is not TOML: {why}", hint=hint))
+                reason += f" (the line contains a {unicodedata.name(pasted[0]).lower()})"
+            self.faults.append(Diagnostic(line=line, message=f"it is not TOML: {reason}", hint=hint))
             return {}
         self._lines = entry_lines(text)
         return document
@@ -160,14 +159,13 @@ class _Reader:
 
     def _texts(self, document: Mapping[str, Any], name: str) -> tuple[str, ...]:
         value = document.get(name, [])
-        if isinstance(value, list) and all(isinstance(each, str) for each in value):
+        if isinstance(value, list) and all(isinstance(element, str) for element in value):
             return tuple(value)
         self._object(name, f"it is {_kind(value)} and has to be a list of texts", f'write {name} = ["…"]')
         return ()
 
     def _table(self, document: Mapping[str, Any], name: str) -> dict[str, str]:
-        """A table with the names of those in it put together, so that `review.decide` may be written with quotation
-        marks or without."""
+        """Read and flatten a table, so that a dotted key such as `review.decide` works with or without quotes."""
         value = document.get(name, {})
         if not isinstance(value, dict):
             self._object(name, f"it is {_kind(value)} and has to be a table", f"write [{name}] on a line of its own")
@@ -179,27 +177,27 @@ class _Reader:
         return {entry: text for entry, text in entries.items() if isinstance(text, str)}
 
     def _word(self, document: Mapping[str, Any], name: str, kind: type[_T]) -> _T | None:
-        word = self._text(document, name)
-        if word in {"", AUTO}:
+        value = self._text(document, name)
+        if value in {"", AUTO}:
             return None
-        known = (AUTO, *(enum.value for enum in kind if enum.value != AUTO))
-        if word not in known:
-            self._object(name, f"there is no “{reveal(word)}”", nearest(word, known))
+        choices = (AUTO, *(member.value for member in kind if member.value != AUTO))
+        if value not in choices:
+            self._object(name, f"there is no “{reveal(value)}”", nearest(value, choices))
             return None
-        return kind(word)
+        return kind(value)
 
     def _sources(self, texts: Sequence[str]) -> Sequence[SourceSpec]:
-        def spec(text: str) -> SourceSpec:
+        def parse_source(text: str) -> SourceSpec:
             return parse_source_spec(text, directory=self._path.parent, insecure_hosts=self._insecure_hosts)
 
-        return self._each("sources", texts, spec)
+        return self._each("sources", texts, parse_source)
 
     def _platforms(self, texts: Sequence[str]) -> PlatformChoice | None:
-        def choice(text: str) -> PlatformChoice:
+        def parse_platform(text: str) -> PlatformChoice:
             return platform_choice((text,), current=self._current)
 
-        good = len(self._each("platforms", texts, choice)) == len(texts)
-        return platform_choice(tuple(texts), current=self._current) if texts and good else None
+        all_valid = len(self._each("platforms", texts, parse_platform)) == len(texts)
+        return platform_choice(tuple(texts), current=self._current) if texts and all_valid else None
 
     def _each(self, name: str, texts: Sequence[str], read: Callable[[str], Any]) -> list[Any]:
         values = []
@@ -233,15 +231,15 @@ def _kind(value: object) -> str:
 
 
 def entry_lines(text: str) -> dict[str, int]:
-    """Where each entry of a TOML document that can be read begins, counted from 1; tables and lists of one are not."""
+    """Map the keys of a valid TOML document to 1-based line numbers. Keys inside inline values are omitted."""
     lines: dict[str, int] = {}
     table = ""
     for number, line in enumerate(text.splitlines(), 1):
-        if found := _TABLE.match(line):
-            table = f"{_joined(found[1])}."
+        if match := _TABLE.match(line):
+            table = f"{_joined(match[1])}."
             lines.setdefault(table[:-1], number)
-        elif found := _ENTRY.match(line):
-            name = f"{table}{_joined(found[1])}"
+        elif match := _ENTRY.match(line):
+            name = f"{table}{_joined(match[1])}"
             lines.setdefault(name, number)
             lines.setdefault(name.partition(".")[0], number)
     return lines

@@ -1,7 +1,7 @@
-"""Keeps what a change under review can write from deciding how it is judged: variables, programs, mirrors, sources.
+"""Prevent a change under review from influencing its own audit through variables, programs or mirrors.
 
-Files of the configuration are taken from the change's base (`files`). What cannot be had from there without writing it
-somewhere first, or what would run, is passed over where everything else stays as it is without it, and else refused.
+Configuration files are read from the base revision (see `files_at_base`). Programs and directories cannot be, so they
+are skipped if that has no other effect, and rejected otherwise.
 """
 
 from __future__ import annotations
@@ -25,38 +25,37 @@ if TYPE_CHECKING:
 
 _OUTSIDE: Final = Hint("with --base, keep it outside of the working tree", Action.MOVE_FILE_OUTSIDE)
 _CODE: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
-"""Folders, of which an empty one is the current folder, whose code Python runs before anything of ours, or whose
-settings say which code Dask runs."""
+"""Search paths that control which code Python or Dask runs. An empty entry means the current directory."""
 _TRUST: Final = ("SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO", "GIT_SSL_CAPATH", CERTIFICATE, KEY)
-"""Whom a server has to be known to, and who we are for it."""
+"""Variables that select trusted CAs and the client certificate."""
 _GIT_HOMES: Final = ("HOME", "XDG_CONFIG_HOME")
 
 
 def guarded(environ: Mapping[str, str], directory: str, reach: Reach) -> dict[str, str]:
-    """The environment without what leads into a change's reach: folders of programs there, and settings of git there.
+    """Return the environment without untrusted PATH entries and Git configuration.
 
-    Raises InputError for variables that have had an effect already, or that say whom to trust.
+    Raises InputError if a variable that loads code or configures TLS points to an untrusted path.
     """
     for name in (*_CODE, *_TRUST):
         for text in _folders(environ.get(name, ""), name):
             if reach.entered(text or ".", directory) is not None:
                 raise _refusal(name, text)
-    kept = dict(environ)
-    if "PATH" in kept:
-        kept["PATH"] = os.pathsep.join(
-            each for each in kept["PATH"].split(os.pathsep) if reach.entered(each or ".", directory) is None
+    sanitized = dict(environ)
+    if "PATH" in sanitized:
+        sanitized["PATH"] = os.pathsep.join(
+            entry for entry in sanitized["PATH"].split(os.pathsep) if reach.entered(entry or ".", directory) is None
         )
-    own = kept.get("GIT_CONFIG_GLOBAL")
-    places = _GIT_HOMES if own is None else ("GIT_CONFIG_GLOBAL",)
-    if any(kept.get(name) and reach.entered(kept[name], directory) is not None for name in places):
-        kept["GIT_CONFIG_GLOBAL"] = os.devnull
-    if (system := kept.get("GIT_CONFIG_SYSTEM")) and reach.entered(system, directory) is not None:
-        kept["GIT_CONFIG_NOSYSTEM"] = "1"
-    return kept
+    global_config = sanitized.get("GIT_CONFIG_GLOBAL")
+    config_variables = _GIT_HOMES if global_config is None else ("GIT_CONFIG_GLOBAL",)
+    if any(sanitized.get(name) and reach.entered(sanitized[name], directory) is not None for name in config_variables):
+        sanitized["GIT_CONFIG_GLOBAL"] = os.devnull
+    if (system := sanitized.get("GIT_CONFIG_SYSTEM")) and reach.entered(system, directory) is not None:
+        sanitized["GIT_CONFIG_NOSYSTEM"] = "1"
+    return sanitized
 
 
 def refuse_user_site(folder: str, directory: str, reach: Reach) -> None:
-    """Raises InputError when the folder of the user's own modules is there and a change can write it."""
+    """Raise InputError if the user site-packages directory exists and is untrusted."""
     if Path(folder).is_dir() and reach.entered(folder, directory) is not None:
         raise InputError(
             f"{folder} lies in the working tree, so that Python may have run what the change under review brings",
@@ -65,7 +64,6 @@ def refuse_user_site(folder: str, directory: str, reach: Reach) -> None:
 
 
 def _folders(value: str, name: str) -> Iterator[str]:
-    """The places that a variable names; an empty variable names none."""
     if value:
         yield from value.split(os.pathsep) if name in {*_CODE, "SSL_CERT_DIR"} else (value,)
 
@@ -86,27 +84,27 @@ def _refusal(name: str, text: str) -> InputError:
 def out_of_reach(
     installation: ProviderInstallation, surroundings: Surroundings, reach: Reach
 ) -> tuple[ProviderInstallation, tuple[str, ...]]:
-    """The installation without mirrors in a change's reach, and those mirrors.
+    """Return the installation without untrusted mirrors, and the paths of the removed mirrors.
 
-    Whoever writes the lock file there can write the packages too, and would hold the one against the other. Nor do
-    they keep an origin registry from being asked.
+    The lock file's author could supply matching packages there. Removed mirrors no longer suppress queries to the
+    origin registry.
     """
     methods: list[Method] = []
-    passed_over: list[str] = []
+    skipped: list[str] = []
     for method in installation.methods:
         match method:
             case FilesystemMirror(path=path) if _is_in(path, surroundings, reach):
-                passed_over.append(path)
-            case Direct(unless_in=folders):
-                outside = tuple(folder for folder in folders if not _is_in(folder, surroundings, reach))
+                skipped.append(path)
+            case Direct(unless_in=directories):
+                outside = tuple(directory for directory in directories if not _is_in(directory, surroundings, reach))
                 methods.append(replace(method, unless_in=outside))
             case _:
                 methods.append(method)
-    return replace(installation, methods=tuple(methods)), tuple(passed_over)
+    return replace(installation, methods=tuple(methods)), tuple(skipped)
 
 
 def refuse_helper(helper: HelperProgram | None, surroundings: Surroundings, reach: Reach) -> None:
-    """Raises InputError when the credentials helper is a program that a change can write."""
+    """Raise InputError if the change under review can modify the credentials helper."""
     if helper is not None and _is_in(str(helper.path), surroundings, reach):
         raise InputError(
             f"the credentials helper {helper.path} lies in the working tree, so it is not run", hint=_OUTSIDE
@@ -114,7 +112,7 @@ def refuse_helper(helper: HelperProgram | None, surroundings: Surroundings, reac
 
 
 def refuse_source(location: str, directory: str | Path, reach: Reach) -> None:
-    """Raises InputError when a folder that the operator names as a source is one that a change can write."""
+    """Raise InputError if the change under review can modify a source directory."""
     if reach.entered(location, directory) is not None:
         raise InputError(
             f"the source {location} lies in the working tree, so the change under review can bring packages that fit"

@@ -1,4 +1,4 @@
-"""What a CLI configuration says, as lines for people: every value with its place, and no secret."""
+"""Describe each CLI configuration value and its origin, with secrets redacted."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ _EMPTY = "an empty token, which is sent and helps nobody"
 
 
 class Section(LabelledEnum):
-    """What a line is about, in the order of the lines."""
+    """Sections of the description, in display order."""
 
     FILES = "files", "files"
     INSTALLATION = "provider installation", "provider installation"
@@ -51,39 +51,37 @@ class Section(LabelledEnum):
 
 
 class DescribedLine(Struct, frozen=True, kw_only=True):
-    """One fact about the configuration."""
+    """One line of the configuration description."""
 
     section: Section
     name: str
     value: str
     origin: Origin | None = None
-    """None where the value itself is the place."""
+    """None if the value is itself a location."""
     hint: str = ""
 
 
 class ServedBy(Struct, frozen=True, kw_only=True):
-    """Whether one method is asked for a provider."""
+    """Whether an installation method applies to a provider."""
 
     method: Method
     serves: bool
     words: str
-    """What the method is and where it stands."""
 
 
 class ConfigFacts(Struct, frozen=True, kw_only=True):
-    """A configuration with what was found out about its surroundings."""
+    """A CLI configuration with the methods and credentials discovered on this machine."""
 
     config: CliConfig
     installation: ProviderInstallation
     variables: Mapping[str, HostToken]
-    """The hosts that `TF_TOKEN_…` variables have tokens for."""
+    """Tokens from `TF_TOKEN_*` variables, by host."""
     helper: HelperProgram | None
-    """The program of the credentials helper, when one is configured and was found."""
+    """The credentials helper, if configured and installed."""
     containers: ContainerFiles
 
 
 def describe(facts: ConfigFacts) -> tuple[DescribedLine, ...]:
-    """Everything, in the order of the sections."""
     config = facts.config
     return (
         *_files(config),
@@ -101,7 +99,7 @@ def describe(facts: ConfigFacts) -> tuple[DescribedLine, ...]:
 def who_serves(
     installation: ProviderInstallation, address: ProviderAddress, *, holds: Holds = folder_holds
 ) -> tuple[ServedBy, ...]:
-    """Every method in the clients' order, and whether it is asked for a provider. It may block."""
+    """Return each installation method, in order, with whether it applies to the provider. May block."""
     return tuple(
         ServedBy(
             method=method,
@@ -120,9 +118,9 @@ def _files(config: CliConfig) -> Iterator[DescribedLine]:
 
 
 def _installation(installation: ProviderInstallation) -> Iterator[DescribedLine]:
-    for address, folder in installation.dev_overrides.items():
-        name, value = "dev_overrides", f"{address} from {folder.value}, whatever the lock file says"
-        yield DescribedLine(section=Section.INSTALLATION, name=name, value=value, origin=folder.origin)
+    for address, override in installation.dev_overrides.items():
+        name, value = "dev_overrides", f"{address} from {override.value}, whatever the lock file says"
+        yield DescribedLine(section=Section.INSTALLATION, name=name, value=value, origin=override.origin)
     for number, method in enumerate(installation.methods, start=1):
         value = f"{method_words(method)}, {selection_words(method)}"
         yield DescribedLine(section=Section.INSTALLATION, name=str(number), value=value, origin=method.origin)
@@ -153,14 +151,14 @@ def _registries(config: CliConfig) -> Iterator[DescribedLine]:
 
 def _hosts(config: CliConfig) -> Iterator[DescribedLine]:
     for block in config.hosts:
-        alike = block.services == block.to_terraform
+        clients_agree = block.services == block.to_terraform
         for client in Client:
-            if alike and client is not Client.OPENTOFU:
+            if clients_agree and client is not Client.OPENTOFU:
                 continue
-            who = "" if alike else f", to {CLIENT_NAMES[client]}"
+            suffix = "" if clients_agree else f", to {CLIENT_NAMES[client]}"
             for value in _services_words(block.services_to(client)):
                 yield DescribedLine(
-                    section=Section.HOSTS, name=_without_user(block.label), value=value + who, origin=block.origin
+                    section=Section.HOSTS, name=_without_user(block.label), value=value + suffix, origin=block.origin
                 )
 
 
@@ -172,23 +170,23 @@ def _services_words(services: Mapping[str, str | None]) -> Iterator[str]:
 
 
 def _tokens(facts: ConfigFacts) -> Iterator[DescribedLine]:
-    for host, found in facts.variables.items():
-        value = _token_words(found.token, host, facts.config)
-        yield DescribedLine(section=Section.TOKENS, name=host, value=value, origin=found.origin)
+    for host, entry in facts.variables.items():
+        value = _token_words(entry.token, host, facts.config)
+        yield DescribedLine(section=Section.TOKENS, name=host, value=value, origin=entry.origin)
     for block in facts.config.credentials:
         unused = block.hostname is not None and block.hostname.ascii in facts.variables
         host = "" if block.hostname is None else block.hostname.ascii
-        words = _token_words(block.token, host, facts.config)
-        value = "not used, because a variable has a token" if unused else words
+        description = _token_words(block.token, host, facts.config)
+        value = "not used, because a variable has a token" if unused else description
         yield DescribedLine(section=Section.TOKENS, name=_without_user(block.label), value=value, origin=block.origin)
     helper = facts.config.credentials_helper
     if helper is not None:
         count = len(helper.arguments)
-        given = f" with {count} argument{'s'[: count != 1]} (not shown)" if count else ""
-        found_at = (
-            f"the program {facts.helper.path}{given}" if facts.helper else "no such program, so it is passed over"
+        arguments = f" with {count} argument{'s'[: count != 1]} (not shown)" if count else ""
+        program = (
+            f"the program {facts.helper.path}{arguments}" if facts.helper else "no such program, so it is passed over"
         )
-        value = f"credentials helper “{helper.name}”: {found_at}{_SENT if facts.helper else ''}"
+        value = f"credentials helper “{helper.name}”: {program}{_SENT if facts.helper else ''}"
         yield DescribedLine(section=Section.TOKENS, name="any other host", value=value, origin=helper.origin)
 
 
@@ -199,17 +197,19 @@ def _token_words(token: Secret | None, host: str, config: CliConfig) -> str:
 
 
 def _sent(host: str, config: CliConfig) -> str:
-    """Who else gets a token: what the host's own discovery, or the operator in its place, names."""
-    block = next((each for each in reversed(config.hosts) if each.hostname and each.hostname.ascii == host), None)
+    """Describe the hosts that receive a token, according to service discovery or a `host` block."""
+    block = next(
+        (override for override in reversed(config.hosts) if override.hostname and override.hostname.ascii == host), None
+    )
     if block is None:
         return _SENT
-    named = {_authority(url) for url in (*block.services.values(), *block.to_terraform.values()) if url}
-    others = sorted(named - {"", host})
-    return f", sent to the host{''.join(f' and to {each}' for each in others)}, as its host block says"
+    service_hosts = {_authority(url) for url in (*block.services.values(), *block.to_terraform.values()) if url}
+    others = sorted(service_hosts - {"", host})
+    return f", sent to the host{''.join(f' and to {other}' for other in others)}, as its host block says"
 
 
 def _authority(url: str) -> str:
-    """Host and port of a URL; empty where it has none that could be asked."""
+    """Return a URL's host and port, or an empty string if it has none."""
     try:
         return urlsplit(url).netloc.rpartition("@")[2].lower()
     except ValueError:
@@ -276,7 +276,7 @@ def _problems(config: CliConfig) -> Iterator[DescribedLine]:
 
 
 def _without_user(place: str) -> str:
-    """A URL or a host without what may be a secret in it."""
-    scheme, mark, rest = place.partition("//") if "//" in place else ("", "", place)
+    """Remove the userinfo and query, which may contain secrets, from a URL or host."""
+    scheme, separator, rest = place.partition("//") if "//" in place else ("", "", place)
     authority, slash, path = rest.partition("/")
-    return scheme + mark + authority.rpartition("@")[2] + slash + path.partition("?")[0]
+    return scheme + separator + authority.rpartition("@")[2] + slash + path.partition("?")[0]

@@ -1,4 +1,4 @@
-"""Installation methods in words, without any secret."""
+"""Describe installation methods, with secrets redacted."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _CLIENTS: Final = {Client.OPENTOFU.default_registry: "OpenTofu", Client.TERRAFOR
 
 
 def method_words(method: Method) -> str:
-    """What a method is and where it leads."""
+    """Describe a method's kind and location."""
     match method:
         case Direct():
             return "origin registries (direct)"
@@ -30,21 +30,23 @@ def method_words(method: Method) -> str:
 
 
 def selection_words(method: Method) -> str:
-    """For which providers a method is asked."""
+    """Describe which providers a method applies to."""
     included = _listed(method.include) or "all providers"
     excluded = f" but not {_listed(method.exclude)}" if method.exclude else ""
-    elsewhere = ""
+    fallback = ""
     if isinstance(method, Direct) and method.unless_in:
-        elsewhere = " that are in none of the folders above"
-    return f"for {included}{excluded}{elsewhere}"
+        fallback = " that are in none of the folders above"
+    return f"for {included}{excluded}{fallback}"
 
 
 def _listed(patterns: Iterable[ProviderPattern]) -> str:
-    """The patterns as they are written; where one means another registry to each client, both are named."""
+    """Join the patterns, listing both registries if Terraform and OpenTofu resolve one differently."""
     hosts: defaultdict[str, dict[str, None]] = defaultdict(dict)
     for pattern in patterns:
         hosts[pattern.text][pattern.hostname] = None
     return ", ".join(
-        text if len(meant) == 1 else f"{text} ({' or '.join(f'{host} with {_CLIENTS[host]}' for host in meant)})"
-        for text, meant in hosts.items()
+        text
+        if len(registries) == 1
+        else f"{text} ({' or '.join(f'{host} with {_CLIENTS[host]}' for host in registries)})"
+        for text, registries in hosts.items()
     )

@@ -1,4 +1,4 @@
-"""Where the files of a CLI configuration are read that lie in a change's reach: at its base."""
+"""Read CLI configuration files inside the working tree from the base revision."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ from lockwarden.core.values.printable import reveal
 
 
 class AtBase(Struct, frozen=True, kw_only=True):
-    """Files in a change's reach as they are at the tip of its base, which the change cannot write; others on disk.
+    """Reads untrusted paths from the tip of the base revision, and all other paths from disk.
 
-    All methods raise GitError, too, when that cannot be told, and for a file that was made in the working tree and is
-    part of no commit: whether the operator or the change made it is unknown.
+    Methods raise GitError if Git fails, or for an uncommitted file in the working tree, which either the user or the
+    change could have created.
     """
 
     reach: Reach
@@ -36,58 +36,58 @@ class AtBase(Struct, frozen=True, kw_only=True):
     environ: Mapping[str, str]
     directory: str
     changed: list[str] = msgspec.field(default_factory=list)
-    """Files of which what lies in the working tree does not count, in words."""
+    """Notices about working tree files whose contents were ignored."""
     _opened: dict[Path, tuple[Repository, Commit]] = msgspec.field(default_factory=dict)
 
     def exists(self, path: PurePath) -> bool:
-        """Whether something is there."""
-        entered = self.reach.entered(path, self.directory)
-        if entered is None:
+        """Return whether the path exists."""
+        location = self.reach.entered(path, self.directory)
+        if location is None:
             return ON_DISK.exists(path)
-        repository, revision = self._at(entered.root)
+        repository, revision = self._at(location.root)
         try:
-            found = _found(repository, revision, entered) is not None
+            exists_at_base = _found(repository, revision, location) is not None
         except GitError as error:
             if error.code != "folder":
                 raise
             return True
-        if not found and ON_DISK.exists(path):
-            self._not_at_base(Path(path), repository, entered)
-        return found
+        if not exists_at_base and ON_DISK.exists(path):
+            self._not_at_base(Path(path), repository, location)
+        return exists_at_base
 
     def read(self, path: Path) -> bytes:
-        """The bytes of a file. Raises as `read_bytes` does."""
-        entered = self.reach.entered(path, self.directory)
-        if entered is None:
+        """Return the file's contents. Raises the same errors as `ConfigFiles.read`."""
+        location = self.reach.entered(path, self.directory)
+        if location is None:
             return ON_DISK.read(path)
-        repository, revision = self._at(entered.root)
-        data = _found(repository, revision, entered)
-        here = _on_disk(path)
+        repository, revision = self._at(location.root)
+        data = _found(repository, revision, location)
+        working_copy = _on_disk(path)
         if data is None:
-            if here is not None:
-                self._not_at_base(path, repository, entered)
+            if working_copy is not None:
+                self._not_at_base(path, repository, location)
             raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(path))
-        if here is None or with_line_feeds(here) != with_line_feeds(data[: MAX_BYTES + 1]):
+        if working_copy is None or with_line_feeds(working_copy) != with_line_feeds(data[: MAX_BYTES + 1]):
             self._say(f"{path} counts as it is at {self.base}, not as it is in the working tree")
         return data
 
     def names(self, folder: Path) -> list[str]:
-        """What is in a folder, with what is only in the working tree, so that it is told. Raises OSError."""
-        entered = self.reach.entered(folder, self.directory)
-        if entered is None:
+        """List a directory, including working tree additions so that they can be reported. Raises OSError."""
+        location = self.reach.entered(folder, self.directory)
+        if location is None:
             return ON_DISK.names(folder)
-        repository, revision = self._at(entered.root)
-        found = names_in(repository.git, revision.id, os.fsencode(entered.below))
+        repository, revision = self._at(location.root)
+        base_names = names_in(repository.git, revision.id, os.fsencode(location.below))
         try:
-            here = ON_DISK.names(folder)
+            disk_names = ON_DISK.names(folder)
         except OSError:
-            here = []
-        return sorted({*here, *map(os.fsdecode, found or ())})
+            disk_names = []
+        return sorted({*disk_names, *map(os.fsdecode, base_names or ())})
 
     def revision(self, path: Path) -> str:
-        """The whole id of the commit that a file is read at; empty for the disk."""
-        entered = self.reach.entered(path, self.directory)
-        return "" if entered is None else self._at(entered.root)[1].id
+        """Return the full ID of the commit that the file is read from, or an empty string if it is read from disk."""
+        location = self.reach.entered(path, self.directory)
+        return "" if location is None else self._at(location.root)[1].id
 
     def _at(self, root: Path) -> tuple[Repository, Commit]:
         if root not in self._opened:
@@ -96,12 +96,12 @@ class AtBase(Struct, frozen=True, kw_only=True):
         return self._opened[root]
 
     def _not_at_base(self, path: Path, repository: Repository, entered: Entered) -> None:
-        """A file that the change brings does not count. Raises GitError for one that no commit has."""
+        """Note that a file added by the change is ignored. Raises GitError if it is uncommitted."""
         try:
             committed = _found(repository, repository.commit_at("HEAD"), entered) is not None
         except GitError:
             committed = True
-        if not committed and path.is_dir() and not any(each.endswith(ENDINGS) for each in ON_DISK.names(path)):
+        if not committed and path.is_dir() and not any(name.endswith(ENDINGS) for name in ON_DISK.names(path)):
             return
         if not committed:
             raise GitError(
@@ -121,12 +121,12 @@ class AtBase(Struct, frozen=True, kw_only=True):
 
 
 def _found(repository: Repository, revision: Commit, entered: Entered) -> bytes | None:
-    found = read_file(repository.git, revision.id, os.fsencode(entered.below))
-    return None if found is None else found[1]
+    entry = read_file(repository.git, revision.id, os.fsencode(entered.below))
+    return None if entry is None else entry[1]
 
 
 def _on_disk(path: Path) -> bytes | None:
-    """What lies in the working tree; nothing that is no file can be what was committed."""
+    """Return the file's contents, None if it is missing, or empty bytes if it is unreadable."""
     try:
         return ON_DISK.read(path)
     except (FileNotFoundError, NotADirectoryError):

@@ -1,4 +1,4 @@
-"""Finds and reads the CLI configuration of a process."""
+"""Find and load the CLI configuration."""
 
 from __future__ import annotations
 
@@ -32,26 +32,26 @@ from lockwarden.core.values.origins import OriginKind, UsedFile
 from lockwarden.core.values.severity import Severity
 
 MAX_FILES: Final = 1_000
-"""Files of the configuration folder that are read."""
+"""Limit on the number of files in the configuration directory."""
 
 _ACCESS: Final = "check that you may read it"
 _BOTH: Final = (Client.OPENTOFU, Client.TERRAFORM)
 
 
 def load_cli_config(surroundings: Surroundings, files: ConfigFiles = ON_DISK) -> CliConfig:
-    """Everything that the operator's files and variables say. It blocks; it never raises for what is in them.
+    """Load the configuration from files and variables, without running helpers. Performs blocking I/O.
 
-    `files` says where they are read; what it raises beside OSError passes through. `checked` of the result raises
-    CliConfigError when some file is useless. Credentials are as they stand in the files; no helper has been asked.
+    Invalid contents become diagnostics: call `raise_for_errors` on the result to raise CliConfigError for unusable
+    files. Errors from `files` other than OSError propagate.
     """
     loader = _Loader(surroundings, files)
     main = main_file(surroundings, files.exists)
-    folder = config_folder(surroundings, files.exists)
+    directory = config_folder(surroundings, files.exists)
     main_settings = None if main is None else loader.read_main(main)
-    folder_settings = [] if folder is None else loader.read_folder(Path(folder))
+    directory_settings = [] if directory is None else loader.read_folder(Path(directory))
     config = merge(
         main_settings,
-        folder_settings,
+        directory_settings,
         environ=surroundings.environ,
         diagnostics=loader.diagnostics,
         ignored=loader.ignored,
@@ -61,7 +61,7 @@ def load_cli_config(surroundings: Surroundings, files: ConfigFiles = ON_DISK) ->
 
 
 class _Loader:
-    """Reads files and collects what is wrong with them."""
+    """Reads configuration files and collects diagnostics."""
 
     def __init__(self, surroundings: Surroundings, files: ConfigFiles) -> None:
         self.diagnostics: list[Diagnostic] = []
@@ -71,7 +71,7 @@ class _Loader:
         self._files = files
 
     def read_main(self, main: MainFile) -> FileSettings | None:
-        """The main file's settings; None when there is no such file."""
+        """Return the main file's settings, or None if it is missing or unusable."""
         path = Path(main.path)
         try:
             data = self._files.read(path)
@@ -88,9 +88,9 @@ class _Loader:
         return self._settings(path, data, clients=_readers(main))
 
     def read_folder(self, folder: Path) -> list[FileSettings]:
-        """The settings of the folder's files, by name."""
+        """Return the settings of each configuration file in the directory, in filename order."""
         try:
-            names = sorted((each for each in self._files.names(folder) if each.endswith(ENDINGS)), key=os.fsencode)
+            names = sorted((name for name in self._files.names(folder) if name.endswith(ENDINGS)), key=os.fsencode)
         except (FileNotFoundError, NotADirectoryError):
             return []
         except OSError as error:
@@ -99,15 +99,15 @@ class _Loader:
         if len(names) > MAX_FILES:
             self._refuse(folder, SyntaxProblem(0, f"it holds more than {MAX_FILES} configuration files"))
             return []
-        read = (self._read(folder / name) for name in names)
-        return [settings for settings in read if settings is not None]
+        results = (self._read(folder / name) for name in names)
+        return [settings for settings in results if settings is not None]
 
     def _read(self, path: Path) -> FileSettings | None:
         try:
             data = self._files.read(path)
         except OSError as error:
             if isinstance(error, FileNotFoundError) and self._files.revision(path):
-                return None  # it lies in the folder, but is not part of it at the base
+                return None  # The file exists only in the working tree, not in the base revision.
             self._refuse(path, SyntaxProblem(0, f"it cannot be read{_because(error)}", hint=_ACCESS))
         except SyntaxProblem as problem:
             self._refuse(path, problem)
@@ -122,10 +122,10 @@ class _Loader:
         except SyntaxProblem as problem:
             self._refuse(path, problem)
             return None
-        surroundings = self._surroundings
+        client_env = self._surroundings
         digest = f"sha256:{hashlib.sha256(data).hexdigest()}"
         self.used.append(UsedFile(path=str(path), digest=digest, revision=self._files.revision(path)))
-        settings = read_settings(document, diagnostics, environ=surroundings.environ, windows=surroundings.windows)
+        settings = read_settings(document, diagnostics, environ=client_env.environ, windows=client_env.windows)
         self.diagnostics += diagnostics.diagnostics
         self.ignored += diagnostics.ignored
         return settings
@@ -148,23 +148,24 @@ def _because(error: Exception) -> str:
 
 
 def _readers(main: MainFile) -> tuple[Client, ...]:
-    """The clients that read the main file: OpenTofu alone where it has its own name in its own place.
+    """Return the clients that may read the main file.
 
-    OpenTofu reads Terraform's where it has none of its own, and what a variable names may be meant for either.
+    Only OpenTofu reads its own default files. It falls back to Terraform's, and a file selected by a variable may be
+    intended for either client.
     """
     return (Client.OPENTOFU,) if main.path.name in OPENTOFU_NAMES and not main.variable else _BOTH
 
 
 def _about_folders(config: CliConfig, surroundings: Surroundings) -> Iterator[Diagnostic]:
-    """The folders that are named and are not there."""
+    """Yield a diagnostic for each configured directory that is missing."""
     if config.plugin_cache_dir is not None and (problem := _cache_problem(config.plugin_cache_dir)) is not None:
         yield problem
     for method in () if config.provider_installation is None else config.provider_installation.methods:
-        if isinstance(method, FilesystemMirror) and (why := _no_mirror(str(surroundings.absolute(method.path)))):
+        if isinstance(method, FilesystemMirror) and (reason := _no_mirror(str(surroundings.absolute(method.path)))):
             yield Diagnostic(
                 severity=Severity.WARNING,
                 summary="Filesystem mirror that is not there",
-                message=f"there is no folder {method.path}{why}",
+                message=f"there is no folder {method.path}{reason}",
                 origin=method.origin,
                 hint="write the whole path: the clients replace neither ~ nor a variable such as $HOME in it"
                 if method.path.startswith("~") or "$" in method.path
@@ -173,7 +174,7 @@ def _about_folders(config: CliConfig, surroundings: Surroundings) -> Iterator[Di
 
 
 def _no_mirror(path: str) -> str:
-    """What the clients make of a mirror that is no folder; empty where it may be one."""
+    """Explain why the path is not a usable mirror. Return an empty string if it may be a directory."""
     if _is_there(path):
         return ", but a file, so the clients find nothing in it" if os.path.isfile(path) else ""  # noqa: PTH113
     if os.path.lexists(path):
@@ -182,9 +183,8 @@ def _no_mirror(path: str) -> str:
 
 
 def _is_there(path: str) -> bool:
-    """Whether something is at a path, or nobody can tell."""
     try:
-        os.stat(path)  # noqa: PTH116 - the value may be no path at all
+        os.stat(path)  # noqa: PTH116 - the value may not be a valid path
     except (FileNotFoundError, NotADirectoryError, ValueError):
         return False
     except OSError:
@@ -194,14 +194,16 @@ def _is_there(path: str) -> bool:
 
 def _cache_problem(cache: Setting[str]) -> Diagnostic | None:
     try:
-        os.stat(cache.value)  # noqa: PTH116 - the value may be no path at all
+        os.stat(cache.value)  # noqa: PTH116 - the value may not be a valid path
     except (OSError, ValueError) as error:
-        file = cache.origin.kind is OriginKind.FILE
+        from_file = cache.origin.kind is OriginKind.FILE
         return Diagnostic(
             severity=Severity.ERROR,
             summary="The specified plugin cache dir cannot be opened",
             message=f"the plugin cache {cache.value} cannot be opened{_because(error)}",
             origin=cache.origin,
-            hint="make the folder; ~ is not expanded, $HOME is" if file else "make the folder; nothing is expanded",
+            hint="make the folder; ~ is not expanded, $HOME is"
+            if from_file
+            else "make the folder; nothing is expanded",
         )
     return None

@@ -57,21 +57,21 @@ def merge(
     diagnostics: Iterable[Diagnostic] = (),
     ignored: Iterable[IgnoredSetting] = (),
 ) -> CliConfig:
-    """The whole configuration; `diagnostics` and `ignored` are those of the single files, to which more are added."""
+    """Merge the settings, adding cross-file problems to the per-file `diagnostics` and `ignored` entries."""
     files = (*(() if main is None else (main,)), *folder)
-    found = [*diagnostics]
+    problems = [*diagnostics]
     hosts = _last_of_each(_flat(files, lambda file: file.hosts), lambda block: block.label)
     credentials = _last_of_each(_flat(files, lambda file: file.credentials), lambda block: block.label)
     helpers = _last_of_each(_flat(files, lambda file: file.credentials_helpers), lambda block: block.name)
     installations = _flat(files, lambda file: file.provider_installations)
     defaults = _flat(files, lambda file: file.oci_defaults)
     oci = _flat(files, lambda file: file.oci_credentials)
-    found += _ambiguous(hosts)
-    found += _ambiguous(credentials)
-    found += _too_many(helpers, "credentials_helper", "the clients use any of them")
-    found += _too_many(installations, installation.NAME, "the first one is used")
-    found += _too_many(defaults, oci_blocks.DEFAULTS, "the first one is used")
-    found += _repeated(oci)
+    problems += _ambiguous(hosts)
+    problems += _ambiguous(credentials)
+    problems += _too_many(helpers, "credentials_helper", "the clients use any of them")
+    problems += _too_many(installations, installation.NAME, "the first one is used")
+    problems += _too_many(defaults, oci_blocks.DEFAULTS, "the first one is used")
+    problems += _repeated(oci)
     return CliConfig(
         files=tuple(file.path for file in files),
         plugin_cache_dir=_cache(files, environ),
@@ -83,29 +83,29 @@ def merge(
         provider_installation=installations[0] if installations else None,
         oci_defaults=defaults[0] if defaults else None,
         oci_credentials=_first_of_each(oci),
-        diagnostics=tuple(found),
+        diagnostics=tuple(problems),
         ignored=(*ignored, *_ignored_protocols(folder), *_ignored_variables(environ)),
     )
 
 
 def _flat(files: Iterable[FileSettings], part: Callable[[FileSettings], Iterable[T]]) -> tuple[T, ...]:
-    return tuple(each for file in files for each in part(file))
+    return tuple(value for file in files for value in part(file))
 
 
 def _last_of_each(values: Iterable[T], label: Callable[[T], str]) -> tuple[T, ...]:
-    """One value for each label: the last one, where the last one stands."""
-    found: dict[str, T] = {}
+    """Deduplicate by label, keeping the value and position of the last occurrence."""
+    by_label: dict[str, T] = {}
     for value in values:
-        found.pop(label(value), None)
-        found[label(value)] = value
-    return tuple(found.values())
+        by_label.pop(label(value), None)
+        by_label[label(value)] = value
+    return tuple(by_label.values())
 
 
 def _first_of_each(blocks: Iterable[OciCredentials]) -> tuple[OciCredentials, ...]:
-    found: dict[str, OciCredentials] = {}
+    by_label: dict[str, OciCredentials] = {}
     for block in blocks:
-        found.setdefault(block.label, block)
-    return tuple(found.values())
+        by_label.setdefault(block.label, block)
+    return tuple(by_label.values())
 
 
 def _cache(files: Iterable[FileSettings], environ: Mapping[str, str]) -> Setting[str] | None:
@@ -118,15 +118,15 @@ def _may_break(files: Iterable[FileSettings], environ: Mapping[str, str]) -> Set
     if environ.get(MAY_BREAK_VARIABLE, "") not in ("", "0"):
         return Setting(value=True, origin=Origin.of_variable(MAY_BREAK_VARIABLE))
     settings = [file.plugin_cache_may_break_dependency_lock_file for file in files]
-    given = [setting for setting in settings if setting is not None]
-    return next((setting for setting in given if setting.value), given[0] if given else None)
+    explicit = [setting for setting in settings if setting is not None]
+    return next((setting for setting in explicit if setting.value), explicit[0] if explicit else None)
 
 
 def _protocols(main: FileSettings | None, environ: Mapping[str, str]) -> RegistryProtocols:
-    given = (main and main.registry_protocols) or RegistryProtocols()
+    configured = (main and main.registry_protocols) or RegistryProtocols()
     return RegistryProtocols(
-        retry_count=_from_variable(environ, RETRY_VARIABLE) or given.retry_count,
-        request_timeout_seconds=_from_variable(environ, TIMEOUT_VARIABLE) or given.request_timeout_seconds,
+        retry_count=_from_variable(environ, RETRY_VARIABLE) or configured.retry_count,
+        request_timeout_seconds=_from_variable(environ, TIMEOUT_VARIABLE) or configured.request_timeout_seconds,
     )
 
 
@@ -161,10 +161,10 @@ def _ignored_variables(environ: Mapping[str, str]) -> Iterable[IgnoredSetting]:
 
 
 def _ambiguous(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
-    """Hosts that are spelt in two ways."""
-    spellings: dict[Hostname, _B] = {}
+    """Warn about different labels that normalize to the same host."""
+    by_host: dict[Hostname, _B] = {}
     for block in blocks:
-        other = block if block.hostname is None else spellings.setdefault(block.hostname, block)
+        other = block if block.hostname is None else by_host.setdefault(block.hostname, block)
         if other is not block:
             yield Diagnostic(
                 severity=Severity.WARNING,

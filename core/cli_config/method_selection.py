@@ -1,4 +1,4 @@
-"""Which installation methods serve a provider, in the clients' order."""
+"""Determine which installation methods apply to a provider."""
 
 from __future__ import annotations
 
@@ -13,26 +13,26 @@ from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.origins import BY_DEFAULT
 
 Holds = Callable[[str, ProviderAddress], bool]
-"""Whether a folder holds any package of a provider."""
+"""Tests whether a directory contains any package of a provider."""
 
 
 def effective_installation(config: CliConfig, surroundings: Surroundings) -> ProviderInstallation:
-    """What the configuration says, or else what the clients do by themselves on this machine. It blocks."""
+    """Return the configured installation methods, or else the implied defaults. Performs blocking I/O."""
     if config.provider_installation is not None:
         return config.provider_installation
     return implied_installation(path for path in implied_mirrors(surroundings) if _is_folder(path))
 
 
 def implied_installation(folders: Iterable[PurePath]) -> ProviderInstallation:
-    """The existing implied mirrors and then the origin registries, for providers that are in none of the folders."""
-    paths = tuple(str(folder) for folder in folders)
+    """Return the implied mirrors, followed by `direct` for providers that none of them contains."""
+    paths = tuple(str(directory) for directory in folders)
     mirrors = (FilesystemMirror(origin=BY_DEFAULT, path=path) for path in paths)
     direct = Direct(origin=BY_DEFAULT, unless_in=paths)
     return ProviderInstallation(methods=(*mirrors, direct), origin=BY_DEFAULT, implied=True)
 
 
 def folder_holds(folder: str, address: ProviderAddress) -> bool:
-    """Whether a folder holds any package of a provider; like the clients, not when it cannot be read. It blocks."""
+    """Return whether a directory has a package of the provider. As in the clients, unreadable means no."""
     try:
         from lockwarden.core.sources.local.layout import find_provider
 
@@ -44,10 +44,10 @@ def folder_holds(folder: str, address: ProviderAddress) -> bool:
 def serves(
     method: Method, address: ProviderAddress, *, reader: Client | None = None, holds: Holds = folder_holds
 ) -> bool:
-    """Whether a method is asked for a provider, by one `reader` of the file or by either. It may block."""
+    """Return whether the method applies to the provider for `reader`, or for either client if None. May block."""
     if not method.selects(address, reader):
         return False
-    return not (isinstance(method, Direct) and any(holds(folder, address) for folder in method.unless_in))
+    return not (isinstance(method, Direct) and any(holds(directory, address) for directory in method.unless_in))
 
 
 def _is_folder(path: PurePath) -> bool:

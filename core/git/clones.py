@@ -1,4 +1,4 @@
-"""Opens a clone to read what is committed in it, whether it has a working tree or not."""
+"""Open bare and non-bare clones to read their commits."""
 
 from __future__ import annotations
 
@@ -19,36 +19,37 @@ _FOLDERS: Final = ("objects", "refs")
 
 
 def is_clone(folder: Path) -> bool:
-    """Whether a folder looks like a clone; git has still to agree."""
+    """Return whether a directory looks like a clone, without running Git."""
     return os.path.lexists(folder / _GIT) or looks_bare(folder)
 
 
 def looks_bare(folder: Path) -> bool:
-    """Whether a folder has what git looks for in a repository without a working tree."""
-    # The methods of paths raise for what may not be looked at.
-    return os.path.isfile(folder / "HEAD") and all(os.path.isdir(folder / each) for each in _FOLDERS)  # noqa: PTH112, PTH113
+    """Return whether a directory has the layout of a bare repository."""
+    # Unlike os.path, pathlib raises on permission errors.
+    return os.path.isfile(folder / "HEAD") and all(os.path.isdir(folder / name) for name in _FOLDERS)  # noqa: PTH112, PTH113
 
 
 def open_clone(folder: Path, environ: Mapping[str, str], *, limits: GitLimits | None = None) -> Git:
-    """The git of the clone in a folder, which is absolute and without links. It blocks.
+    """Open the clone at an absolute, symlink-free path for reading commits. Performs blocking I/O.
 
-    Only commits are read through it: neither a working tree nor an index has a say. Raises ToolError without git, and
-    GitError for what is no clone, for one that git does not trust, and for one that it cannot read.
+    Raises ToolError if Git is missing, and GitError if the directory is not a readable clone that Git trusts.
     """
     if os.path.lexists(folder / _GIT):
         return open_repository(folder, environ, limits=limits).git
-    shown = reveal(str(folder))
+    display_path = reveal(str(folder))
     if not looks_bare(folder):
-        raise GitError(f"{shown} is no git repository", code="not-a-repository", hint="clone it there, or name another")
-    git = Git.at(folder, environ, limits, bare=True)
-    doing = "open the repository"
-    answer = git.ask("rev-parse", "--is-bare-repository", "--absolute-git-dir", doing=doing)
-    if answer.exit_code != 0:
-        raise refusal(answer, doing=doing, folder=folder)
-    is_bare, _, place = answer.printed.removesuffix(b"\n").partition(b"\n")
-    if is_bare != b"true" or os.path.realpath(place) != os.fsencode(folder):
         raise GitError(
-            f"{shown} looks like a bare repository, but git takes it for another",
+            f"{display_path} is no git repository", code="not-a-repository", hint="clone it there, or name another"
+        )
+    git = Git.at(folder, environ, limits, bare=True)
+    operation = "open the repository"
+    result = git.ask("rev-parse", "--is-bare-repository", "--absolute-git-dir", doing=operation)
+    if result.exit_code != 0:
+        raise refusal(result, doing=operation, folder=folder)
+    is_bare, _, git_dir = result.printed.removesuffix(b"\n").partition(b"\n")
+    if is_bare != b"true" or os.path.realpath(git_dir) != os.fsencode(folder):
+        raise GitError(
+            f"{display_path} looks like a bare repository, but git takes it for another",
             code="not-a-repository",
             hint="see core.bare and core.worktree in its configuration",
         )

@@ -1,11 +1,10 @@
-"""The git program, and the environment and settings under which it starts nothing and asks nobody.
+"""Run Git with settings that prevent it from starting programs or using the network.
 
-Only the operator's own files may say how git behaves here: their configuration and the system's are read, for
-`safe.directory` and their name. `safe.directory` is also read from GIT_CONFIG_COUNT. Git's other environment variables
-are dropped.
+User and system configuration is read for `safe.directory` and the user's identity. `safe.directory` is also read from
+GIT_CONFIG_COUNT. Git's other environment variables are dropped.
 
-That matters inside a hook, which Git starts with GIT_DIR, GIT_INDEX_FILE and more. They could redirect commands to
-another repository or a temporary index. Without them the repository is found from the path alone.
+That matters inside a hook, where GIT_DIR and GIT_INDEX_FILE could redirect commands to another repository or a
+temporary index. Without them, the repository is found from the path alone.
 """
 
 from __future__ import annotations
@@ -32,69 +31,68 @@ if TYPE_CHECKING:
 _KEPT: Final = (
     "HOME",
     "XDG_CONFIG_HOME",
-    "GIT_CONFIG_GLOBAL",  # where the operator's own settings are, not settings themselves
+    "GIT_CONFIG_GLOBAL",  # Locates the user's configuration but sets no values.
     "GIT_CONFIG_SYSTEM",
     "GIT_CONFIG_NOSYSTEM",
-    "SUDO_UID",  # whose repositories are trusted under sudo
+    "SUDO_UID",  # Determines which repositories are trusted under sudo.
 )
 _FIXED: Final = {
-    "LC_ALL": "C",  # messages that can be told apart
-    # No protocol at all, whatever a setting allows: a git without the next variable cannot fetch either.
+    "LC_ALL": "C",  # Error classification needs untranslated messages.
+    # Also blocks fetching in Git versions without GIT_NO_LAZY_FETCH.
     "GIT_ALLOW_PROTOCOL": "",
-    "GIT_NO_LAZY_FETCH": "1",  # a partial clone says what it lacks instead of asking for it
-    "GIT_NO_REPLACE_OBJECTS": "1",  # an id stands for the object that has it
-    "GIT_GRAFT_FILE": os.devnull,  # and a commit has the parents that it names
-    "GIT_TRACE2": "0",  # whatever files or sockets the operator's settings name: nothing is told there
+    "GIT_NO_LAZY_FETCH": "1",  # Partial clones report missing objects instead of fetching them.
+    "GIT_NO_REPLACE_OBJECTS": "1",  # Replacement refs could substitute objects.
+    "GIT_GRAFT_FILE": os.devnull,  # Grafts could substitute parents.
+    "GIT_TRACE2": "0",  # Never write to configured trace files or sockets.
     "GIT_TRACE2_EVENT": "0",
     "GIT_TRACE2_PERF": "0",
     "GIT_OPTIONAL_LOCKS": "0",
     "GIT_TERMINAL_PROMPT": "0",
 }
 _SETTINGS: Final = (
-    "core.fsmonitor=",  # a program, or a daemon, asked what changed
+    "core.fsmonitor=",  # Would start a program or daemon.
     f"core.hooksPath={os.devnull}",
     "core.askPass=",
     "core.sshCommand=false",
-    "credential.helper=",  # an empty one forgets those before it
-    "log.showSignature=false",  # would run gpg.program
-    "safe.bareRepository=explicit",  # folders in a working tree that look like a repository are not one
-    "user.useConfigOnly=true",  # a guessed name is no identity
-    "core.commitGraph=false",  # says again what commits say of their parents, and nobody holds it against them
+    "credential.helper=",  # An empty value resets the helper list.
+    "log.showSignature=false",  # Would run gpg.program.
+    "safe.bareRepository=explicit",  # Ignore bare repositories embedded in a working tree.
+    "user.useConfigOnly=true",  # Never guess the user's identity.
+    "core.commitGraph=false",  # Git does not verify the graph's parents against the commits.
 )
 _OPTIONS: Final = ("--no-pager", "--literal-pathspecs", *(part for setting in _SETTINGS for part in ("-c", setting)))
 _BARE: Final = ("-c", "safe.bareRepository=all")
-"""For a folder that was named as a repository, or found where nobody commits anything. Whose it is still counts."""
+"""For repositories that were specified explicitly or found outside a working tree. Ownership is still checked."""
 
 
 class Git(Struct, frozen=True, kw_only=True):
-    """The git program, run in one folder."""
+    """Runs Git commands in one directory and caches their results."""
 
     program: Path
     folder: Path
     environ: Mapping[str, str]
     limits: GitLimits
     bare: bool = False
-    """Whether the folder itself may be a repository, without a working tree."""
+    """Whether the directory may be a bare repository."""
     full_names: dict[tuple[str, str], str] = msgspec.field(default_factory=dict)
-    """What names were found to stand for, with the id that they led to: many lock files have one base."""
+    """Full ref names by revision and object ID. Many lock files share one base."""
     folders: dict[str, dict[bytes, Entry]] = msgspec.field(default_factory=dict)
-    """What was read of folders, by the id of each."""
+    """Tree entries by tree ID."""
     objects: dict[tuple[str, str], bytes] = msgspec.field(default_factory=dict)
-    """Small objects that were read, by kind and id."""
+    """Small objects by type and ID."""
     reader: ObjectReader = msgspec.field(default_factory=ObjectReader)
-    """Reads all objects."""
     listings: dict[str, bytes] = msgspec.field(default_factory=dict)
-    """All files of some commits, by the id of each."""
+    """Recursive file listings by commit ID."""
     mainlines: dict[tuple[str, bytes], tuple[Revision, ...]] = msgspec.field(default_factory=dict)
-    """The commits up to one that changed files of a name, by way of first parents."""
+    """First-parent history by starting commit and filename."""
     settings: dict[str, bytes] = msgspec.field(default_factory=dict)
-    """Settings of the repository that were asked for."""
+    """Repository configuration values by key."""
 
     @classmethod
     def at(
         cls, folder: Path, environ: Mapping[str, str], limits: GitLimits | None = None, *, bare: bool = False
     ) -> Git:
-        """The git on the PATH of `environ`, in `folder`. Raises ToolError when there is none."""
+        """Use the Git executable on `environ`'s PATH. Raises ToolError if there is none."""
         return cls(
             program=find_git(environ),
             folder=folder,
@@ -108,9 +106,9 @@ class Git(Struct, frozen=True, kw_only=True):
         return (str(self.program), *_OPTIONS, *(_BARE if self.bare else ()))
 
     def ask(self, *arguments: str, doing: str, given: bytes = b"", at_most: int | None = None) -> GitOutput:
-        """Run one command; its exit code is part of the answer. `at_most` bounds its output, in bytes.
+        """Run a command and return its result, whatever the exit code.
 
-        Raises ToolError when git cannot be started; GitError when it needs too long or prints too much.
+        Raises ToolError if Git cannot start, and GitError if it times out or prints more than `max_bytes`.
         """
         return run(
             [*self._words, *arguments],
@@ -122,38 +120,34 @@ class Git(Struct, frozen=True, kw_only=True):
         )
 
     def keep(self, *arguments: str, doing: str) -> KeptProgram:
-        """Start one command that answers one question after another. Raises ToolError when git cannot be started."""
+        """Start a persistent batch command. Raises ToolError if Git cannot start."""
         command = [*self._words, *arguments]
         return keep(command, environ=self.environ, folder=self.folder, doing=doing)
 
     def bounds(self, at_most: int | None = None) -> Bounds:
-        """What one run, or one question, may take; `at_most` bounds its output, in bytes."""
+        """Return the limits for one command or batch request."""
         limit = self.limits.listing_bytes if at_most is None else at_most
         return git_bounds(seconds=self.limits.seconds, output_bytes=limit)
 
     def tell(self, *arguments: str, doing: str, given: bytes = b"", at_most: int | None = None) -> bytes:
-        """What one command prints. Raises like `ask`, and GitError when it fails."""
-        answer = self.ask(*arguments, doing=doing, given=given, at_most=at_most)
-        if answer.exit_code != 0:
-            raise refusal(answer, doing=doing, folder=self.folder)
-        return answer.printed
+        """Like `run`, but return stdout and raise GitError on a non-zero exit code."""
+        result = self.ask(*arguments, doing=doing, given=given, at_most=at_most)
+        if result.exit_code != 0:
+            raise refusal(result, doing=doing, folder=self.folder)
+        return result.printed
 
 
 def find_git(environ: Mapping[str, str]) -> Path:
-    """The git program on the PATH of `environ`; relative entries, which could lead into a repository, do not count.
-
-    Raises:
-        ToolError: there is none.
-    """
+    """Find Git on PATH, skipping relative entries, which could point into a repository. Raises ToolError."""
     if (program := find_program("git", environ)) is not None:
         return program
     raise ToolError("git is not installed", hint=INSTALL_HINT)
 
 
 def safe_environment(environ: Mapping[str, str], *, extra: tuple[str, ...] = ()) -> dict[str, str]:
-    """All that git gets to know of `environ`; `extra` names further variables to hand on."""
-    kept = {name: environ[name] for name in (*_KEPT, *extra) if name in environ}
-    return {**kept, **_extract_safe_directories(environ), **_FIXED, "PATH": os.pathsep.join(search_path(environ))}
+    """Return a restricted environment for Git. `extra` lists additional variables to pass through."""
+    inherited = {name: environ[name] for name in (*_KEPT, *extra) if name in environ}
+    return {**inherited, **_extract_safe_directories(environ), **_FIXED, "PATH": os.pathsep.join(search_path(environ))}
 
 
 def _extract_safe_directories(environ: Mapping[str, str]) -> dict[str, str]:

@@ -1,4 +1,4 @@
-"""Who the operator is, and with which SSH key they sign, by git's settings."""
+"""Read the user's identity and SSH signing key from the Git configuration."""
 
 from __future__ import annotations
 
@@ -25,39 +25,37 @@ _HINT: Final = "name the file of an SSH key: --key ~/.ssh/id_ed25519"
 
 
 def identity(folder: Path, environ: Mapping[str, str]) -> str:
-    """`Name <mail>` as git would write it into a commit made in `folder`, safe to show; empty when it is not set.
+    """Return the commit author as `Name <email>`, escaped for display. The identity is not authenticated.
 
-    Nobody vouches for it: it is what the settings of the operator, of the repository or the environment say, and a name
-    that git would have to guess from the account counts as not set. It does not fail: a missing git, or a repository
-    that git refuses, leave it empty.
+    Returns an empty string if Git is missing, rejects the repository, or would have to guess the identity.
     """
     try:
         git = Git.at(folder, environ)
-        known = replace(git, environ=safe_environment(environ, extra=_NAMES))
-        answer = known.ask("var", "GIT_AUTHOR_IDENT", doing=_DOING)
+        author_git = replace(git, environ=safe_environment(environ, extra=_NAMES))
+        result = author_git.ask("var", "GIT_AUTHOR_IDENT", doing=_DOING)
     except (GitError, ToolError):
         return ""
-    found = _IDENTITY.fullmatch(answer.printed.decode("utf-8", "replace"))
-    return reveal(found[1])[:_MAX_LENGTH] if answer.exit_code == 0 and found else ""
+    match = _IDENTITY.fullmatch(result.printed.decode("utf-8", "replace"))
+    return reveal(match[1])[:_MAX_LENGTH] if result.exit_code == 0 and match else ""
 
 
 def ssh_signing_key(folder: Path, environ: Mapping[str, str]) -> str:
-    """What `user.signingkey` names where `gpg.format` is `ssh`: a file, or a public key written out.
+    """Return `user.signingkey` as a literal public key or a path resolved against `directory`.
 
-    A relative file starts at `folder`. Raises InputError where the settings name no SSH key, ToolError without git.
+    Raises InputError if no SSH key is configured, and ToolError if Git is missing.
     """
     git = Git.at(folder, environ)
-    form = _setting(git, "gpg.format")
+    key_format = _setting(git, "gpg.format")
     key = _setting(git, "user.signingkey", "--type=path")
     if not key:
         raise InputError("neither --key nor git's user.signingkey names a key to sign with", hint=_HINT)
-    if form != "ssh":
+    if key_format != "ssh":
         raise InputError("git's user.signingkey is no SSH key: its gpg.format is not “ssh”", hint=_HINT)
     if key.startswith(("key::", "ssh-", "ecdsa-", "sk-")):
         return key
-    return os.path.join(folder, key)  # noqa: PTH118 - an absolute one stays
+    return os.path.join(folder, key)  # noqa: PTH118 - an absolute path is preserved
 
 
 def _setting(git: Git, name: str, *how: str) -> str:
-    answer = git.ask("config", *how, "--get", name, doing=_WHICH_KEY)
-    return os.fsdecode(answer.printed).removesuffix("\n") if answer.exit_code == 0 else ""
+    result = git.ask("config", *how, "--get", name, doing=_WHICH_KEY)
+    return os.fsdecode(result.printed).removesuffix("\n") if result.exit_code == 0 else ""

@@ -1,7 +1,4 @@
-"""Which files git tracks, which a commit has, and what the index has of one that a merge could not merge.
-
-One run of git each, however many files there are.
-"""
+"""List files in the index or a commit, with one Git command per listing."""
 
 from __future__ import annotations
 
@@ -17,54 +14,49 @@ from lockwarden.core.git.objects import kind_of, read_object
 
 _LINE: Final = re.compile(rb"(?:([A-Za-z?]) )?([0-7]{6}) (?:[a-z]+ )?([0-9a-f]+)(?: ([0-3]))?\t(.+)", re.DOTALL)
 _KEPT_BYTES: Final = 64 * 1024 * 1024
-"""Bytes of listings that are kept for those who ask again."""
 _MOST_KEPT: Final = 4
-"""Listings, and bytes of each, that are remembered by their commit: both ends of a change, HEAD, one more."""
+"""Enough for both ends of a change, HEAD and one more commit."""
 _NOT_CHECKED_OUT: Final = b"S"
-"""How `ls-files -t` marks what a sparse checkout leaves out."""
+"""The `ls-files -t` tag for files that a sparse checkout excludes."""
 
 
 BASE: Final = 1
-"""The stage of the common ancestor in git's index; those of the sides follow."""
+"""The index stage of the common ancestor in a merge conflict."""
 OURS: Final = 2
 THEIRS: Final = 3
-"""Git's numbers of the stages; the base locks nothing."""
 _UNMERGED: Final = re.compile(rb"([0-7]{6}) ([0-9a-f]+) ([1-3])\t(.+)", re.DOTALL)
 
 
 class Listed(Struct, frozen=True, kw_only=True):
-    """One file, link or submodule."""
+    """A file, symlink or submodule."""
 
     path: bytes
-    """Relative to the root of the working tree, with slashes."""
+    """Relative to the repository root, with forward slashes."""
     kind: ObjectKind
     id: str
     checked_out: bool = True
-    """False when git was told to keep it off the disk, as in a sparse checkout."""
+    """False for skip-worktree entries, as in a sparse checkout."""
 
 
 def tracked(git: Git, wanted: Callable[[bytes], bool]) -> tuple[Listed, ...]:
-    """What the index has of the files whose path is `wanted`, and all links and submodules. Raises GitError."""
-    printed = git.tell("ls-files", "-z", "--stage", "-t", doing="list the files that are tracked")
-    return tuple(_listed(printed, wanted))
+    """List the index's files that match `include`, plus all symlinks and submodules. Raises GitError."""
+    stdout = git.tell("ls-files", "-z", "--stage", "-t", doing="list the files that are tracked")
+    return tuple(_listed(stdout, wanted))
 
 
 def files_of(git: Git, commit: str, wanted: Callable[[bytes], bool]) -> tuple[Listed, ...]:
-    """The same of a commit with a full id. Raises GitError."""
+    """Like `list_tracked_files`, but for a full commit ID."""
     return tuple(_listed(listing_of(git, commit, doing=f"list the files of {commit[:12]}"), wanted))
 
 
 def listing_of(git: Git, commit: str, *, doing: str) -> bytes:
-    """What `ls-tree` lists of all files of a commit with a full id, each ended by a NUL. Raises GitError.
-
-    It is kept for the few commits that a base stands for, unless it is huge.
-    """
-    known = git.listings.get(commit)
-    if known is None:
-        known = git.tell("ls-tree", "-r", "-z", "--full-tree", commit, doing=doing)
-        if len(known) <= _KEPT_BYTES and len(git.listings) < _MOST_KEPT:
-            git.listings[commit] = known
-    return known
+    """Return the output of `ls-tree -r -z` for a full commit ID, cached within limits. Raises GitError."""
+    listing = git.listings.get(commit)
+    if listing is None:
+        listing = git.tell("ls-tree", "-r", "-z", "--full-tree", commit, doing=doing)
+        if len(listing) <= _KEPT_BYTES and len(git.listings) < _MOST_KEPT:
+            git.listings[commit] = listing
+    return listing
 
 
 def _listed(printed: bytes, wanted: Callable[[bytes], bool]) -> Iterator[Listed]:
@@ -81,18 +73,17 @@ def _lines(printed: bytes) -> Iterable[bytes]:
 
 
 def unmerged(git: Git, places: Collection[bytes]) -> Mapping[int, bytes]:
-    """The bytes of the stages that the index has of a file, by number; none of one that is merged.
+    """Return "ours" and "theirs" by stage number for the first unmerged path. Raises GitError.
 
-    `places` are its paths in the tree; the first that is unmerged counts. A stage that is a link or a submodule is left
-    out. Raises GitError.
+    Symlink and submodule stages are omitted. The result is empty if no path is unmerged.
     """
-    doing = "list what is not merged"
-    found: dict[bytes, dict[int, str]] = {}
-    for line in git.tell("ls-files", "--unmerged", "-z", doing=doing).split(b"\0"):
+    operation = "list what is not merged"
+    stages_by_path: dict[bytes, dict[int, str]] = {}
+    for line in git.tell("ls-files", "--unmerged", "-z", doing=operation).split(b"\0"):
         match = _UNMERGED.fullmatch(line)
         if match is not None and match[4] in places and kind_of(int(match[1], 8)) is ObjectKind.FILE:
-            found.setdefault(match[4], {})[int(match[3])] = match[2].decode()
-    stages = next((found[each] for each in places if each in found), {})
+            stages_by_path.setdefault(match[4], {})[int(match[3])] = match[2].decode()
+    stages = next((stages_by_path[path] for path in places if path in stages_by_path), {})
     return {
         number: read_object(git, id_, "blob", limit=git.limits.file_bytes, doing="read a side of the merge")
         for number, id_ in stages.items()

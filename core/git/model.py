@@ -1,4 +1,4 @@
-"""What is read from a repository, as frozen values. Texts in them are as git has them: reveal before showing."""
+"""Immutable Git data types. Their strings are untrusted, so escape them before display."""
 
 from __future__ import annotations
 
@@ -11,87 +11,83 @@ from lockwarden.core.lockfile.read import MAX_BYTES
 
 
 class GitLimits(Struct, frozen=True, kw_only=True):
-    """How much one question to git may cost; what passes a limit is an error that names it."""
+    """Resource limits for Git operations. Exceeding one raises an error that states the limit."""
 
     seconds: float = 30.0
-    """For one run of git; then it is killed."""
+    """Timeout per command, after which Git is killed."""
     file_bytes: int = MAX_BYTES
-    """Size of a file at a revision: that of a lock file."""
+    """Maximum blob size, equal to the lock file size limit."""
     object_bytes: int = 16 * 1024 * 1024
-    """Size of one commit or of the list of one folder. A folder of 300,000 files fits."""
+    """Maximum commit or tree size. Allows a directory of 300,000 files."""
     listing_bytes: int = 256 * 1024 * 1024
-    """Names of all files of one revision, or of everything else that git prints. Two million files fit."""
+    """Maximum command output. Allows a listing of two million files."""
     candidates: int = 200
-    """Files of a revision that a renamed file is compared with."""
+    """Maximum number of files compared during rename detection."""
     links: int = 40
-    """Symbolic links that lead to one file."""
+    """Maximum number of symlinks followed per path."""
     renames: int = 20
-    """Renames of one file that its history is followed through."""
+    """Maximum number of renames followed in a file's history."""
 
 
 class Commit(Struct, frozen=True, kw_only=True):
-    """One commit."""
+    """A commit ID and the name that resolved to it."""
 
     id: str
-    """All hexadecimal digits: 40, or 64 in a SHA-256 repository."""
+    """The full ID: 40 hex digits, or 64 in a SHA-256 repository."""
     name: str
-    """How it was asked for, such as `origin/main`; the short id where it was found otherwise."""
+    """The requested revision, such as `origin/main`, or else the short ID."""
     ref: str = ""
-    """The same in full, such as `refs/remotes/origin/main~2`; empty where it was asked for by an id."""
+    """The fully qualified revision, such as `refs/remotes/origin/main~2`. Empty if requested by ID."""
 
 
 class Revision(Commit, frozen=True, kw_only=True):
-    """A commit as people know it. Authors, dates and subjects are what the committer wrote."""
+    """A commit with display metadata, which the committer controls."""
 
     short: str
-    """As few digits of its id as are unique in this repository."""
+    """The ID's unique abbreviation."""
     subject: str
-    """First paragraph of its message, on one line."""
+    """The first paragraph of the commit message, on one line."""
     authored: datetime | None
-    """The author's time, aware; None when the commit has none that can be read."""
+    """The timezone-aware author date, or None if it is missing or invalid."""
     parents: tuple[str, ...] = ()
-    """Full ids; none in the first commit and where a shallow clone ends."""
+    """Full IDs. Empty for a root commit and at the boundary of a shallow clone."""
 
 
 class FileAtRevision(Struct, frozen=True, kw_only=True):
-    """The bytes of a file at a commit, checked against the commit's id step by step.
-
-    They are what was committed: line ends are not those of a working tree that git converts.
-    """
+    """A committed file, verified through the object IDs from commit to blob. Line endings are not converted."""
 
     path: str
-    """Where it was looked for, relative to the root, with slashes."""
+    """The requested path, relative to the repository root, with forward slashes."""
     data: bytes
     renamed_from: str | None = None
-    """The path that it had at the revision, when that is another one."""
+    """The file's path at that revision, if different."""
     linked_to: str | None = None
-    """Where the bytes stood, when the path was a symbolic link at the revision or went through one."""
+    """The resolved path, if any component was a symlink at that revision."""
 
 
 class PastRevision(Struct, frozen=True, kw_only=True):
-    """A commit that changed a file, and the path that the file had there, relative to the root."""
+    """A commit that changed a file, and the file's repository-relative path at that commit."""
 
     revision: Revision
     path: str
 
 
 class Suggestion(Struct, frozen=True, kw_only=True):
-    """A branch worth comparing with; its revision's name is what to ask for. `reason` says what it is."""
+    """A suggested base branch and the reason for suggesting it."""
 
     revision: Revision
     reason: str
 
 
 class Side(Struct, frozen=True, kw_only=True):
-    """One side of a merge, a rebase or a cherry-pick that is not finished."""
+    """One side of an unfinished merge, rebase or cherry-pick."""
 
     label: str
-    """For people: what this side is."""
     revision: Commit
 
 
 class ObjectKind(StrEnum):
-    """What an entry of a folder is."""
+    """Kinds of tree entry."""
 
     FILE = "file"
     FOLDER = "folder"
@@ -100,7 +96,7 @@ class ObjectKind(StrEnum):
 
 
 class Entry(Struct, frozen=True, kw_only=True):
-    """One entry of a folder at a revision; its name is in the keys of what holds it."""
+    """A tree entry. Its name is the key in the containing mapping."""
 
     kind: ObjectKind
     id: str

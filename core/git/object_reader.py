@@ -1,4 +1,4 @@
-"""git's `cat-file`, kept running: asking for ten thousand objects starts as many programs as asking for one."""
+"""Read objects through persistent `git cat-file` processes instead of one process per object."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from lockwarden.core.system.persistent_process import KeptProgram, ProgramEndedE
 from lockwarden.core.system.processes import Bounds, ProgramStoppedError
 
 _AT_ONCE: Final = 200
-"""Names in one question, so that it fits into any pipe."""
+"""Names per request, small enough to fit in the pipe buffer."""
 _LINE: Final = 16 * 1024
-"""Bytes of the line about one object, which repeats the name that was asked for where there is none."""
+"""The header echoes the requested name if the object is missing."""
 _FIELDS: Final = 3
 
 
 class Known(Struct, frozen=True, kw_only=True):
-    """The object that a name stands for."""
+    """An object's `cat-file` header."""
 
     id: str
     kind: str
@@ -34,90 +34,82 @@ class Known(Struct, frozen=True, kw_only=True):
 
 
 class KeepsCommands(Protocol):
-    """The git that is asked."""
+    """The subset of `Git` that `ObjectReader` needs."""
 
     @property
-    def folder(self) -> Path:
-        """Where it runs."""
-        ...
+    def folder(self) -> Path: ...
 
     @property
-    def limits(self) -> GitLimits:
-        """How much one question may cost."""
-        ...
+    def limits(self) -> GitLimits: ...
 
     def keep(self, *arguments: str, doing: str) -> KeptProgram:
-        """Start one command that answers one question after another. Raises ToolError when git cannot be started."""
+        """Start a persistent batch command. Raises ToolError if Git cannot start."""
         ...
 
     def bounds(self) -> Bounds:
-        """What one question may take."""
+        """Return the limits for one command or batch request."""
         ...
 
 
 class ObjectReader:
-    """Reads the objects of one repository. It blocks, and any thread may use it.
+    """Thread-safe, blocking reader for one repository's objects.
 
-    Its programs end with it, and with this process however that ends: they wait for questions that cannot come then.
+    Its subprocesses exit when their stdin closes, so they do not outlive the reader or this process.
     """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._kept: dict[str, KeptProgram] = {}
         self._nothing = f"..{secrets.token_hex(16)}"
-        """What no object is called: two dots are in no name."""
+        """An unpredictable name that never resolves, because ref names cannot contain `..`."""
 
     def look_up(self, git: KeepsCommands, names: Sequence[str], *, doing: str) -> tuple[list[Known | None], str]:
-        """Which object each name stands for by git's rules, and what git complained of.
+        """Return each name's object (None if missing or ambiguous) and Git's error output.
 
-        None where there is none, or more than one. Raises ToolError when git cannot be started, GitError when it ends
-        instead of answering or needs too long.
+        Raises ToolError if Git cannot start, and GitError if it exits or times out.
         """
-        found: list[Known | None] = []
-        complaint = b""
-        with self._lock, self._asking(git, "--batch-check", doing) as kept:
-            for first in range(0, len(names), _AT_ONCE):
-                some = names[first : first + _AT_ONCE]
-                kept.ask(_lines(some), seconds=git.limits.seconds)
-                found += [_known(kept.line(at_most=_LINE)) for _ in some]
-                if any(each is None for each in found[first:]):
-                    complaint += kept.complaint
-        return found, complaint_of(complaint)
+        objects: list[Known | None] = []
+        stderr = b""
+        with self._lock, self._asking(git, "--batch-check", doing) as process:
+            for offset in range(0, len(names), _AT_ONCE):
+                batch = names[offset : offset + _AT_ONCE]
+                process.ask(_lines(batch), seconds=git.limits.seconds)
+                objects += [_known(process.line(at_most=_LINE)) for _ in batch]
+                if any(info is None for info in objects[offset:]):
+                    stderr += process.complaint
+        return objects, complaint_of(stderr)
 
     def data_of(self, git: KeepsCommands, id_: str, *, at_most: int, doing: str) -> bytes | None:
-        """The bytes of an object with a full id; None where it is not there, or has more than it should have.
-
-        Raises as `look_up` does.
-        """
-        with self._lock, self._asking(git, "--batch", doing) as kept:
-            # The answer to a second question tells where the first one's ends: of a damaged object less may come than
-            # git has promised. What it is called cannot be foreseen, so no object can imitate that.
-            kept.ask(_lines([id_, self._nothing]), seconds=git.limits.seconds)
-            known = _known(kept.line(at_most=_LINE))
-            ending = f"{self._nothing} missing\n".encode()
-            if known is None:
-                kept.until(ending, at_most=0)
+        """Return an object's contents by full ID, or None if it is missing or too large. Raises like `look_up`."""
+        with self._lock, self._asking(git, "--batch", doing) as process:
+            # A corrupt object may be shorter than its declared size, so the response to the sentinel marks the end. The
+            # sentinel is random, so an object cannot imitate it.
+            process.ask(_lines([id_, self._nothing]), seconds=git.limits.seconds)
+            info = _known(process.line(at_most=_LINE))
+            terminator = f"{self._nothing} missing\n".encode()
+            if info is None:
+                process.until(terminator, at_most=0)
                 return None
-            if known.size > at_most:
-                kept.end()
+            if info.size > at_most:
+                process.end()
                 return None
-            return kept.until(b"\n" + ending, at_most=at_most)
+            return process.until(b"\n" + terminator, at_most=at_most)
 
     @contextlib.contextmanager
     def _asking(self, git: KeepsCommands, how: str, doing: str) -> Iterator[KeptProgram]:
-        kept = self._kept.get(how)
-        if kept is None or kept.ended:
-            kept = self._kept[how] = git.keep("cat-file", how, doing=doing)
+        process = self._kept.get(how)
+        if process is None or process.ended:
+            process = self._kept[how] = git.keep("cat-file", how, doing=doing)
         try:
-            yield kept
+            yield process
         except ProgramStoppedError as error:
             raise stopped(error.stop, git.bounds(), doing) from error
         except ProgramEndedError as error:
-            said = complaint_of(error.complaint)
-            answer = GitOutput(exit_code=error.exit_code, printed=b"", complaint=said)
-            raise refusal(answer, doing=doing, folder=git.folder) from error
-        except BaseException:  # whatever it is, an interruption too: it goes on
-            kept.end()  # half an answer would be taken for that to the next question
+            stderr = complaint_of(error.complaint)
+            result = GitOutput(exit_code=error.exit_code, printed=b"", complaint=stderr)
+            raise refusal(result, doing=doing, folder=git.folder) from error
+        except BaseException:  # Includes KeyboardInterrupt.
+            process.end()  # A partial response would be mistaken for the next one.
             raise
 
 

@@ -1,7 +1,7 @@
-"""Reads git's objects raw, by id only, and checks each against its id.
+"""Read raw Git objects by ID and verify their hashes.
 
-No path is ever given to git here, and none of the repository's settings has a say in what an object's bytes are. As
-each id is a digest of the bytes, a file that was reached from a commit is what that commit says, or an error.
+No paths are passed to Git, and repository settings cannot alter the contents. A file reached from a commit either
+matches that commit or raises an error.
 """
 
 from __future__ import annotations
@@ -18,9 +18,8 @@ from lockwarden.core.git.process import GitOutput
 from lockwarden.core.values.errors import GitError
 
 OBJECT_ID: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
-"""40 digits of SHA-1 or 64 of SHA-256, by the repository's format."""
+"""A SHA-1 or SHA-256 object ID."""
 _SHA1_DIGITS: Final = 40
-"""Digits of a SHA-1 id; one of SHA-256 has 64."""
 _DAMAGED: Final = "git fsck tells what else is damaged; a fresh clone has the object again"
 _TREE_ENTRY: Final = re.compile(rb"([0-7]{5,6}) ([^\0]+)\0")
 _REGULAR: Final = frozenset((0o100644, 0o100755, 0o100664))
@@ -28,55 +27,53 @@ _SYMLINK: Final = 0o120000
 _SUBMODULE: Final = 0o160000
 _FOLDER: Final = 0o040000
 _MOST_KNOWN: Final = 2_000
-"""Folders, and small objects, that are remembered by their id."""
 _SMALL: Final = 16 * 1024
-"""Bytes of an object that is remembered."""
 
 
 def object_id(kind: str, data: bytes, *, like: str) -> str:
-    """The id that git gives to these bytes, in the repository that the id `like` comes from."""
-    name = "sha1" if len(like) == _SHA1_DIGITS else "sha256"
-    digest = hashlib.new(name, b"%s %d\0" % (kind.encode(), len(data)), usedforsecurity=False)
+    """Compute an object ID with the same hash algorithm as the ID `like`."""
+    algorithm = "sha1" if len(like) == _SHA1_DIGITS else "sha256"
+    digest = hashlib.new(algorithm, b"%s %d\0" % (kind.encode(), len(data)), usedforsecurity=False)
     digest.update(data)
     return digest.hexdigest()
 
 
 def sizes(git: Git, ids: Sequence[str], *, doing: str) -> list[tuple[str, int] | None]:
-    """Kind and size of each object; None for one that is not there or damaged beyond that. Raises GitError."""
-    found, complaint = git.reader.look_up(git, ids, doing=doing)
-    if "error:" in complaint or "fatal:" in complaint:
-        raise refusal(GitOutput(exit_code=0, printed=b"", complaint=complaint), doing=doing, folder=git.folder)
-    return [None if each is None else (each.kind, each.size) for each in found]
+    """Return each object's type and size, or None if it is missing or unreadable. Raises GitError."""
+    objects, stderr = git.reader.look_up(git, ids, doing=doing)
+    if "error:" in stderr or "fatal:" in stderr:
+        raise refusal(GitOutput(exit_code=0, printed=b"", complaint=stderr), doing=doing, folder=git.folder)
+    return [None if info is None else (info.kind, info.size) for info in objects]
 
 
 def object_named(git: Git, name: str, *, doing: str) -> str:
-    """The full id of the object that a name stands for by git's rules; empty when there is none. Raises GitError."""
-    (found,), _ = git.reader.look_up(git, [name], doing=doing)
-    return "" if found is None or OBJECT_ID.fullmatch(found.id) is None else found.id
+    """Return the full object ID for a name, or an empty string. Raises GitError."""
+    (info,), _ = git.reader.look_up(git, [name], doing=doing)
+    return "" if info is None or OBJECT_ID.fullmatch(info.id) is None else info.id
 
 
 def commit_of(git: Git, name: str, *, doing: str) -> str:
-    """The full id of the commit that a name stands for by git's rules; empty when that is none. Raises GitError."""
+    """Return the full commit ID for a name, or an empty string. Raises GitError."""
     return object_named(git, f"{name}^{{commit}}", doing=doing)
 
 
 def read_object(git: Git, id_: str, kind: str, *, limit: int, doing: str) -> bytes:
-    """The bytes of one object (`blob`, `tree`, `commit`) of at most `limit` bytes.
+    """Read and verify a blob, tree or commit of at most `limit` bytes. Small objects are cached.
 
-    Raises GitError when it is not there, is another kind, is larger, or is damaged. Its size is asked first, so that a
-    huge one is never unpacked. Small ones are remembered: an id stands for its bytes.
+    Raises GitError if it is missing, corrupt, too large or of another type. The size is checked first, so an oversized
+    object is never decompressed.
     """
-    known = git.objects.get((kind, id_))
-    if known is not None and len(known) <= limit:
-        return known
-    (found,) = sizes(git, [id_], doing=doing)
-    if found is None:
+    cached = git.objects.get((kind, id_))
+    if cached is not None and len(cached) <= limit:
+        return cached
+    (header,) = sizes(git, [id_], doing=doing)
+    if header is None:
         raise missing(doing)
-    if found[0] != kind:
-        raise GitError(f"git could not {doing}: {id_} is a {found[0]}, not a {kind}", code="damaged", hint=_DAMAGED)
-    if found[1] > limit:
+    if header[0] != kind:
+        raise GitError(f"git could not {doing}: {id_} is a {header[0]}, not a {kind}", code="damaged", hint=_DAMAGED)
+    if header[1] > limit:
         raise too_large(doing, limit)
-    data = git.reader.data_of(git, id_, at_most=found[1], doing=doing)
+    data = git.reader.data_of(git, id_, at_most=header[1], doing=doing)
     if data is None or object_id(kind, data, like=id_) != id_:
         raise _damaged(doing)
     if len(data) <= _SMALL and len(git.objects) < _MOST_KNOWN:
@@ -85,7 +82,6 @@ def read_object(git: Git, id_: str, kind: str, *, limit: int, doing: str) -> byt
 
 
 def too_large(doing: str, limit: int) -> GitError:
-    """The error for an object past a limit, in bytes."""
     return GitError(
         f"git could not {doing}: it is larger than the limit of {limit} bytes",
         code="too-large",
@@ -94,23 +90,23 @@ def too_large(doing: str, limit: int) -> GitError:
 
 
 def tree_of(git: Git, commit: str, *, doing: str) -> str:
-    """The id of a commit's root folder. Raises GitError."""
+    """Return the ID of a commit's root tree. Raises GitError."""
     data = read_object(git, commit, "commit", limit=git.limits.object_bytes, doing=doing)
-    word, _, rest = data.partition(b"\n")[0].partition(b" ")
+    keyword, _, rest = data.partition(b"\n")[0].partition(b" ")
     tree = rest.decode("ascii", "replace")
-    if word != b"tree" or OBJECT_ID.fullmatch(tree) is None:
+    if keyword != b"tree" or OBJECT_ID.fullmatch(tree) is None:
         raise _damaged(doing)
     return tree
 
 
 def read_folder(git: Git, tree: str, *, doing: str) -> dict[bytes, Entry]:
-    """What one folder holds, by name. Raises GitError."""
-    known = git.folders.get(tree)
-    if known is None:
-        known = _folder(git, tree, doing=doing)
+    """Return a tree's entries by name. Raises GitError."""
+    entries = git.folders.get(tree)
+    if entries is None:
+        entries = _folder(git, tree, doing=doing)
         if len(git.folders) < _MOST_KNOWN:
-            git.folders[tree] = known
-    return known
+            git.folders[tree] = entries
+    return entries
 
 
 def _folder(git: Git, tree: str, *, doing: str) -> dict[bytes, Entry]:
@@ -123,7 +119,7 @@ def _folder(git: Git, tree: str, *, doing: str) -> dict[bytes, Entry]:
 
 
 def _entries(data: bytes, *, width: int, doing: str) -> Iterator[tuple[bytes, Entry]]:
-    """Each entry is its mode in octal, a space, its name, a NUL and `width` bytes of id."""
+    """Parse tree entries: an octal mode, a space, a name, a NUL and a `width`-byte ID."""
     position = 0
     while position < len(data):
         head = _TREE_ENTRY.match(data, position)
@@ -136,7 +132,7 @@ def _entries(data: bytes, *, width: int, doing: str) -> Iterator[tuple[bytes, En
 
 
 def kind_of(mode: int) -> ObjectKind | None:
-    """What an entry's mode makes of it; None for a mode that git does not write."""
+    """Return the entry kind for a file mode, or None if Git never writes that mode."""
     if mode in _REGULAR:
         return ObjectKind.FILE
     return {_FOLDER: ObjectKind.FOLDER, _SYMLINK: ObjectKind.SYMLINK, _SUBMODULE: ObjectKind.SUBMODULE}.get(mode)

@@ -1,4 +1,4 @@
-"""Where a path lies: on disk, and in the tree of a repository."""
+"""Map filesystem paths to repository paths."""
 
 from __future__ import annotations
 
@@ -13,14 +13,11 @@ from lockwarden.core.values.printable import reveal
 
 _SEPARATOR: Final = os.sep.encode()
 _MOST_LINKS: Final = 40
-"""Symbolic links on one way, as many as the system follows."""
+"""Matches the operating system's limit per path."""
 
 
 def entry_of(path: Path) -> Path:
-    """The folder entry that `path` names, absolute: links on the way are followed, one at its end is not.
-
-    Raises GitError for what is no path.
-    """
+    """Return the absolute path, resolving symlinks except in the last component. Raises GitError if invalid."""
     if "\0" in str(path):
         raise GitError(
             f"{reveal(str(path))} is not a path", code="outside", hint="name a lock file or the folder that holds it"
@@ -29,76 +26,72 @@ def entry_of(path: Path) -> Path:
 
 
 def places_of(path: Path, root: Path) -> tuple[bytes, ...]:
-    """The paths in the tree of `root` that `path` stands for: its own entry, then where a link there leads today.
-
-    Raises GitError when neither is inside.
-    """
+    """Return the repository paths of a file and of its symlink target. Raises GitError if both are outside `root`."""
     entry = entry_of(path)
-    found = [inside(each, root) for each in (entry, _real(entry))]
-    places = tuple(dict.fromkeys(each for each in found if each))
-    if not places:
+    candidates = [inside(candidate, root) for candidate in (entry, _real(entry))]
+    paths = tuple(dict.fromkeys(candidate for candidate in candidates if candidate))
+    if not paths:
         raise GitError(
             f"{reveal(str(path))} is not a file in the repository {reveal(str(root))}",
             code="outside",
             hint="name a file inside the working tree",
         )
-    return places
+    return paths
 
 
 def folder_with_git(path: Path) -> Path | None:
-    """The nearest folder upwards that has a `.git`, which git has still to take for a repository.
+    """Return the nearest ancestor that contains `.git`, without checking that it is a valid repository.
 
-    Of a link to a file the place of the link counts first; see `find_repository`.
+    For a symlink to a file, the link's location is tried first. See `find_repository`.
     """
     entry = entry_of(path)
     target = Path(os.path.realpath(entry))
-    for place in (target,) if target.is_dir() else (entry, target):
-        for folder in (place, *place.parents):
-            if os.path.lexists(folder / ".git"):
-                return folder
+    for start in (target,) if target.is_dir() else (entry, target):
+        for directory in (start, *start.parents):
+            if os.path.lexists(directory / ".git"):
+                return directory
     return None
 
 
 class Way(Struct, frozen=True, kw_only=True):
-    """How a path leads through a tree of folders."""
+    """The result of resolving a path through a working tree."""
 
     names: tuple[bytes, ...]
-    """Every path in the tree that it stands for: as it is written first, then with what the links on its way say."""
+    """The path's repository-relative names: first as written, then after each symlink is resolved."""
     enters: bool
-    """Whether some step of it is in the tree, so that whoever changes the tree can lead it elsewhere."""
+    """Whether any component is inside the tree, so that a change to the tree could redirect the path."""
 
 
 def way_of(path: Path, root: Path) -> Way:
-    """The way of an absolute path through the tree of `root`, each link on it followed, the one at its end as well.
+    """Resolve an absolute path, including every symlink, and record its names under `root`.
 
-    Any folder of a tree can be turned into a link by who may change it, and a link there can become a folder again.
-    So a path has each of these names, whatever lies there today.
+    A change can replace any directory with a symlink or the reverse, so all of these names identify the path.
     """
-    # Every lock file's way is asked for several times, and paths as values would take most of a run's time.
+    # This runs several times per lock file, and pathlib would dominate the run time.
     names: dict[bytes, None] = {}
     enters = False
     links = 0
-    top = os.path.join(root, "")  # noqa: PTH118
-    here, ahead = path.anchor, list(path.parts[:0:-1])
-    while ahead:
-        part = ahead.pop()
+    root_prefix = os.path.join(root, "")  # noqa: PTH118
+    current, remaining = path.anchor, list(path.parts[:0:-1])
+    while remaining:
+        part = remaining.pop()
         if part in {"", os.curdir, os.pardir}:
-            here = os.path.dirname(here) if part == os.pardir else here  # noqa: PTH120
+            current = os.path.dirname(current) if part == os.pardir else current  # noqa: PTH120
             continue
-        entry = os.path.join(here, part)  # noqa: PTH118
-        if entry.startswith(top):
+        entry = os.path.join(current, part)  # noqa: PTH118
+        if entry.startswith(root_prefix):
             enters = True
-            whole = os.path.normpath(os.path.join(entry, *reversed(ahead)))  # noqa: PTH118
-            if whole.startswith(top):
-                names.setdefault(os.fsencode(whole.removeprefix(top)).replace(_SEPARATOR, b"/"))
+            full_path = os.path.normpath(os.path.join(entry, *reversed(remaining)))  # noqa: PTH118
+            if full_path.startswith(root_prefix):
+                names.setdefault(os.fsencode(full_path.removeprefix(root_prefix)).replace(_SEPARATOR, b"/"))
         text = _link(entry) if links < _MOST_LINKS else None
         if text is None:
-            here = entry
+            current = entry
             continue
         links += 1
         target = PurePath(text)
-        here = target.anchor if target.is_absolute() else here
-        ahead.extend(target.parts[: 0 if target.is_absolute() else None : -1])
+        current = target.anchor if target.is_absolute() else current
+        remaining.extend(target.parts[: 0 if target.is_absolute() else None : -1])
     return Way(names=tuple(names), enters=enters)
 
 
@@ -110,7 +103,7 @@ def _link(entry: str) -> str | None:
 
 
 def inside(path: Path, root: Path) -> bytes | None:
-    """An absolute path relative to `root`, as git writes it; None when it is outside, empty for the root itself."""
+    """Return a Git-style path relative to `root`: empty for the root itself, None if outside it."""
     try:
         relative = path.relative_to(root)
     except ValueError:
@@ -119,5 +112,5 @@ def inside(path: Path, root: Path) -> bytes | None:
 
 
 def _real(path: Path) -> Path:
-    """The path without links and dots; unlike `Path.resolve` it bears links that go in a circle."""
+    """Like `Path.resolve`, but tolerates symlink loops."""
     return Path(os.path.realpath(path))

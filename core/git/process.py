@@ -1,4 +1,4 @@
-"""Runs git with bounds, and tells what went wrong in words about git."""
+"""Run Git with resource limits and translate process errors."""
 
 from __future__ import annotations
 
@@ -15,46 +15,44 @@ from lockwarden.core.values.errors import GitError, ToolError
 
 INSTALL_HINT: Final = "install git 2.30 or newer, and see that `git` is on the PATH"
 _COMPLAINT: Final = 16 * 1024
-"""Bytes of what git says to people that are kept; the rest is read and dropped."""
+"""Further error output is read and discarded."""
 
 
 class GitOutput(Struct, frozen=True, kw_only=True):
-    """How a run of git ended."""
+    """The result of a Git command."""
 
     exit_code: int
     """Negative for a signal."""
     printed: bytes
     complaint: str
-    """What it said to people, in English; it can name hostile things."""
+    """Untranslated error output. May contain untrusted text."""
 
 
 def git_bounds(*, seconds: float, output_bytes: int) -> Bounds:
-    """What one run of git may take. What it says to people beyond some kilobytes is dropped, and ends nothing."""
+    """Return limits under which excess stderr is truncated rather than fatal."""
     return Bounds(seconds=seconds, output_bytes=output_bytes, complaint_bytes=_COMPLAINT, cuts_complaint=True)
 
 
 def run(
     command: Sequence[str], *, environ: Mapping[str, str], folder: Path, given: bytes, bounds: Bounds, doing: str
 ) -> GitOutput:
-    """Run git to its end; `given` is all its input, and short enough for any pipe. It blocks.
+    """Run Git to completion and return its result, whatever the exit code.
 
-    `doing` is what it is run for, as words that follow “git could not”.
-
-    Raises ToolError when it cannot be started, GitError when it needs too long or prints too much; then it has been
-    killed with all that it started. Any exit code is an answer.
+    `stdin` must fit in the pipe buffer. `operation` completes the phrase "git could not ...". Raises ToolError if Git
+    cannot start. If it exceeds a limit, kills its process group and raises GitError.
     """
     try:
-        ended = programs.run(command, environ=environ, folder=folder, given=given, bounds=bounds)
+        result = programs.run(command, environ=environ, folder=folder, given=given, bounds=bounds)
     except NotStartedError as error:
         raise _not_started(error, doing) from error
     except ProgramStoppedError as error:
         raise stopped(error.stop, bounds, doing) from error
-    complaint = complaint_of(ended.complaint)
-    return GitOutput(exit_code=ended.exit_code, printed=ended.printed, complaint=complaint)
+    stderr = complaint_of(result.complaint)
+    return GitOutput(exit_code=result.exit_code, printed=result.printed, complaint=stderr)
 
 
 def keep(command: Sequence[str], *, environ: Mapping[str, str], folder: Path, doing: str) -> KeptProgram:
-    """Start a git that answers one question after another. Raises ToolError when it cannot be started."""
+    """Start a persistent batch command. Raises ToolError if Git cannot start."""
     try:
         return KeptProgram(command, environ=environ, folder=folder, complaint_bytes=_COMPLAINT)
     except NotStartedError as error:
@@ -62,7 +60,6 @@ def keep(command: Sequence[str], *, environ: Mapping[str, str], folder: Path, do
 
 
 def complaint_of(said: bytes) -> str:
-    """What git said to people, as text."""
     return said.decode("utf-8", "backslashreplace")
 
 
@@ -71,7 +68,6 @@ def _not_started(error: NotStartedError, doing: str) -> ToolError:
 
 
 def stopped(stop: Stop, bounds: Bounds, doing: str) -> GitError:
-    """The error for a git that took more than it may."""
     if stop is Stop.SIZE:
         return GitError(
             f"git could not {doing}: the answer is longer than the limit of {bounds.output_bytes} bytes",

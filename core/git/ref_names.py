@@ -1,8 +1,7 @@
-"""What a revision's name stands for: its full name, or the refusal of one that stands for several commits.
+"""Expand revisions to full ref names and reject ambiguous ones.
 
-git takes the first of many places in which a short name may stand: a tag before a branch, a local branch before one of
-a remote. Whoever can push a tag could so choose the commit that their own change is compared with. So a name counts
-only where every place that it may stand in leads to one commit.
+Git prefers tags to branches, and local branches to remote ones. Anyone who can push a tag could therefore choose the
+base of their own change. A name is accepted only if all of its interpretations resolve to the same commit.
 """
 
 from __future__ import annotations
@@ -21,84 +20,82 @@ from lockwarden.core.values.errors import UnknownRevisionError
 from lockwarden.core.values.printable import reveal
 
 _BEHIND: Final = re.compile(r"[~^:]|@\{")
-"""Where the name of a reference ends and what git does with it begins."""
 _PLACES: Final = ("refs/{}", "refs/tags/{}", "refs/heads/{}", "refs/remotes/{}", "refs/remotes/{}/HEAD")
-"""Where git looks for a short name, in its order (gitrevisions(7)); its own folder comes before."""
+"""Git's search order for a short name, after $GIT_DIR itself. See gitrevisions(7)."""
 _REFS: Final = "refs/"
 _KINDS: Final = frozenset(("heads", "tags", "remotes"))
 _OWN: Final = re.compile(r"[A-Z]+(?:_[A-Z]+)*")
-"""What git's own notes are called, such as FETCH_HEAD."""
 _NOTE: Final = re.compile(r"[A-Z]+(?:_[A-Z]+)*_HEAD")
 _DIGITS: Final = re.compile(r"(?:.+-g)?([0-9a-fA-F]{4,64})")
-"""The beginning of an id, also behind what git describe puts before it."""
+"""Also matches the output of `git describe`."""
 _MOST_OBJECTS: Final = 50
 _COMMITS: Final = frozenset(("commit", "tag"))
 
 
 class NamedCommit(Struct, frozen=True, kw_only=True):
-    """One thing that a name stands for."""
+    """One interpretation of a revision name."""
 
     full: str
-    """The full name of a reference, or a whole id."""
+    """A full ref name or object ID."""
     commit: str
     is_id: bool = False
 
 
 def full_name(git: Git, name: str, id_: str) -> str:
-    """The full name of the reference that `name` goes by, with what follows it; empty where it goes by an id.
+    """Return `name` with its ref fully qualified, or an empty string if it is an object ID.
 
-    `id_` is what git takes the name for. Raises UnknownRevisionError where it may stand for another commit, and
-    GitError when git cannot tell.
+    `id_` is the object that Git resolved it to. Raises UnknownRevisionError if the name is ambiguous, and GitError if
+    Git fails.
     """
     if name.startswith(":/"):
         raise _any_commit(name)
     end = _BEHIND.search(name)
     head, rest = (name, "") if end is None else (name[: end.start()], name[end.start() :])
     if OBJECT_ID.fullmatch(head.lower()) and len(head) == len(id_):
-        return ""  # git takes a whole id for itself, whatever else is called so
+        return ""  # A full ID takes precedence over any ref with the same name.
     if head in {"", "@", "HEAD"}:
         return _of_head(git, rest) if head else _symbolic(git, name)
-    meanings = tuple(_meanings(git, head))
-    if not meanings:
-        # Nothing that anyone could push: a note of git's own, or one of another working tree.
+    candidates = tuple(_meanings(git, head))
+    if not candidates:
+        # A pseudoref of this or another worktree, which cannot be pushed.
         return _symbolic(git, name)
-    if len({commit.commit for commit in meanings}) > 1 or (len(meanings) > 1 and rest.startswith("@{")):
-        raise _several(head, meanings)
-    if not _is_expected(git, head, meanings):
-        raise _another(head, meanings)
-    chosen = meanings[0]
+    if len({commit.commit for commit in candidates}) > 1 or (len(candidates) > 1 and rest.startswith("@{")):
+        raise _several(head, candidates)
+    if not _is_expected(git, head, candidates):
+        raise _another(head, candidates)
+    chosen = candidates[0]
     if chosen.is_id:
         return ""
     return (_symbolic(git, name) if rest.startswith("@{") else "") or f"{chosen.full}{rest}"
 
 
 def beginning_with(git: Git, digits: str) -> UnknownRevisionError:
-    """The refusal of digits that several objects begin with, with the commits among them. Raises GitError."""
+    """Build the error for an ambiguous ID prefix, listing the matching commits. Raises GitError."""
     match = _DIGITS.match(digits)
-    found = () if match is None else tuple(_objects(git, match[1], f"tell what {reveal(digits)} stands for"))
-    if found:
-        return _several(digits, found)
+    candidates = () if match is None else tuple(_objects(git, match[1], f"tell what {reveal(digits)} stands for"))
+    if candidates:
+        return _several(digits, candidates)
     return UnknownRevisionError(
         f"several objects begin with {reveal(digits)}", code="ambiguous-revision", hint="write more of its digits"
     )
 
 
 def _meanings(git: Git, name: str) -> Iterator[NamedCommit]:
-    doing = f"tell what {reveal(name)} stands for"
-    if _OWN.fullmatch(name) and _is_note(git, name, doing):
-        yield from _meaning(git, name, doing)
-    wanted = [place.format(name) for place in _PLACES]
+    operation = f"tell what {reveal(name)} stands for"
+    if _OWN.fullmatch(name) and _is_note(git, name, operation):
+        yield from _meaning(git, name, operation)
+    refs = [pattern.format(name) for pattern in _PLACES]
     if name.startswith(_REFS):
-        wanted.insert(0, name)
-    there = frozenset(_existing(git, wanted, doing))
-    if not there.isdisjoint(wanted[:1]) and name.startswith(_REFS):
-        yield from _meaning(git, name, doing)  # in full, so that nothing else can be meant
+        refs.insert(0, name)
+    existing = frozenset(_existing(git, refs, operation))
+    if not existing.isdisjoint(refs[:1]) and name.startswith(_REFS):
+        yield from _meaning(git, name, operation)  # A full ref name is unambiguous.
         return
-    for ref in wanted:
-        if ref in there:
-            yield from _meaning(git, ref, doing)
+    for ref in refs:
+        if ref in existing:
+            yield from _meaning(git, ref, operation)
     if (digits := _DIGITS.fullmatch(name)) is not None:
-        yield from _objects(git, digits[1], doing)
+        yield from _objects(git, digits[1], operation)
 
 
 def _meaning(git: Git, ref: str, doing: str) -> Iterator[NamedCommit]:
@@ -106,63 +103,62 @@ def _meaning(git: Git, ref: str, doing: str) -> Iterator[NamedCommit]:
 
 
 def _existing(git: Git, refs: Sequence[str], doing: str) -> list[str]:
-    printed = git.tell("for-each-ref", "--format=%(refname)", *refs, doing=doing)
-    return os.fsdecode(printed).split("\n")
+    stdout = git.tell("for-each-ref", "--format=%(refname)", *refs, doing=doing)
+    return os.fsdecode(stdout).split("\n")
 
 
 def _objects(git: Git, digits: str, doing: str) -> Iterator[NamedCommit]:
-    """The commits whose ids begin with some digits, tags that lead to one included."""
-    answer = git.ask("rev-parse", f"--disambiguate={digits.lower()}", doing=doing)
-    ids = [each for each in answer.printed.decode("ascii", "replace").split() if OBJECT_ID.fullmatch(each)]
-    for id_, found in zip(
+    """Yield the commits and tag objects whose IDs start with `digits`."""
+    result = git.ask("rev-parse", f"--disambiguate={digits.lower()}", doing=doing)
+    ids = [line for line in result.printed.decode("ascii", "replace").split() if OBJECT_ID.fullmatch(line)]
+    for id_, header in zip(
         ids[:_MOST_OBJECTS], sizes(git, ids[:_MOST_OBJECTS], doing=doing) if ids else (), strict=True
     ):
-        if found is not None and found[0] in _COMMITS:
-            (meaning,) = _meaning(git, id_, doing)
-            yield NamedCommit(full=id_, commit=meaning.commit, is_id=True)
+        if header is not None and header[0] in _COMMITS:
+            (candidate,) = _meaning(git, id_, doing)
+            yield NamedCommit(full=id_, commit=candidate.commit, is_id=True)
 
 
 def _is_note(git: Git, name: str, doing: str) -> bool:
-    """Whether git has a note of its own that is called so."""
     path = os.fsdecode(git.tell("rev-parse", "--git-path", name, doing=doing).removesuffix(b"\n"))
     return os.path.lexists(Path(git.folder, path))
 
 
 def _is_expected(git: Git, name: str, meanings: Sequence[NamedCommit]) -> bool:
-    """Whether a name stands for what it looks like: a tag `origin/main` is not that branch of `origin`."""
-    full = {commit.full for commit in meanings}
+    """Return False for a lookalike ref, such as a tag named `origin/main`."""
+    full_names = {commit.full for commit in meanings}
     first, slash, _ = name.partition("/")
     if name.startswith(_REFS):
-        return name in full
+        return name in full_names
     if _NOTE.fullmatch(name):
-        return name in full
+        return name in full_names
     if slash and first in _KINDS:
-        return f"{_REFS}{name}" in full
-    doing = f"tell what {reveal(name)} stands for"
-    if slash and (first == "origin" or any(_existing(git, [f"refs/remotes/{first}/"], doing))):
-        return f"refs/remotes/{name}" in full
-    if full == {f"refs/tags/{name}"}:
-        # Without the local branch, people mean the one of a remote.
-        branches = [each for each in _existing(git, [f"refs/remotes/*/{name}"], doing) if each]
-        there = {meaning.commit for ref in branches for meaning in _meaning(git, ref, doing)}
-        return there <= {commit.commit for commit in meanings}
+        return f"{_REFS}{name}" in full_names
+    operation = f"tell what {reveal(name)} stands for"
+    if slash and (first == "origin" or any(_existing(git, [f"refs/remotes/{first}/"], operation))):
+        return f"refs/remotes/{name}" in full_names
+    if full_names == {f"refs/tags/{name}"}:
+        # Without a local branch, the user probably means the remote one.
+        branches = [branch for branch in _existing(git, [f"refs/remotes/*/{name}"], operation) if branch]
+        remote_commits = {candidate.commit for ref in branches for candidate in _meaning(git, ref, operation)}
+        return remote_commits <= {commit.commit for commit in meanings}
     return True
 
 
 def _of_head(git: Git, rest: str) -> str:
-    """The branch that is checked out, with what follows; nothing else may be called HEAD.
+    """Return the current branch with the revision suffix `rest`.
 
-    Where that branch is not there, git takes a tag or another branch that is called HEAD. Raises UnknownRevisionError.
+    Raises UnknownRevisionError if the branch is missing, because Git would fall back to a tag or branch named HEAD.
     """
-    if rest.startswith("@{") and (found := _symbolic(git, f"HEAD{rest}")):
-        return found
-    found = _symbolic(git, "HEAD")  # empty where anything else is called so
-    if found == "HEAD" or (found.startswith("refs/heads/") and found != "refs/heads/HEAD"):
-        return f"{found}{rest}"
-    doing = "tell the current branch"
-    answer = git.ask("symbolic-ref", "--quiet", "HEAD", doing=doing)
-    branch = os.fsdecode(answer.printed).removesuffix("\n") if answer.exit_code == 0 else ""
-    if branch and git.ask("show-ref", "--verify", "--quiet", branch, doing=doing).exit_code != 0:
+    if rest.startswith("@{") and (ref := _symbolic(git, f"HEAD{rest}")):
+        return ref
+    ref = _symbolic(git, "HEAD")  # Empty if another ref is also named HEAD.
+    if ref == "HEAD" or (ref.startswith("refs/heads/") and ref != "refs/heads/HEAD"):
+        return f"{ref}{rest}"
+    operation = "tell the current branch"
+    result = git.ask("symbolic-ref", "--quiet", "HEAD", doing=operation)
+    branch = os.fsdecode(result.printed).removesuffix("\n") if result.exit_code == 0 else ""
+    if branch and git.ask("show-ref", "--verify", "--quiet", branch, doing=operation).exit_code != 0:
         raise UnknownRevisionError(
             f"HEAD leads to {reveal(branch)}, which is not there",
             code="unknown-revision",
@@ -172,11 +168,11 @@ def _of_head(git: Git, rest: str) -> str:
 
 
 def _symbolic(git: Git, name: str) -> str:
-    """The reference that git itself says a name stands for, such as `@{upstream}`; empty where it is none."""
+    """Return the full ref for a name such as `@{upstream}`, or an empty string."""
     command = ("rev-parse", "--symbolic-full-name", "--verify", "--quiet", "--end-of-options", name)
-    answer = git.ask(*command, doing=f"tell what {reveal(name)} stands for")
-    lines = [line for line in os.fsdecode(answer.printed).splitlines() if line != "--end-of-options"]
-    return lines[0] if answer.exit_code == 0 and len(lines) == 1 else ""
+    result = git.ask(*command, doing=f"tell what {reveal(name)} stands for")
+    lines = [line for line in os.fsdecode(result.printed).splitlines() if line != "--end-of-options"]
+    return lines[0] if result.exit_code == 0 and len(lines) == 1 else ""
 
 
 def _listed(meanings: Sequence[NamedCommit]) -> str:
@@ -191,9 +187,9 @@ def _listed(meanings: Sequence[NamedCommit]) -> str:
 
 
 def _likeliest(meanings: Sequence[NamedCommit]) -> str:
-    """The full name that people most likely mean: a branch of a remote, else what git would take."""
-    found = (commit.full for commit in meanings if commit.full.startswith("refs/remotes/"))
-    return reveal(next(found, meanings[0].full))
+    """Prefer a remote-tracking branch, then the ref that Git would choose."""
+    remote_refs = (commit.full for commit in meanings if commit.full.startswith("refs/remotes/"))
+    return reveal(next(remote_refs, meanings[0].full))
 
 
 def _several(name: str, meanings: Sequence[NamedCommit]) -> UnknownRevisionError:

@@ -1,4 +1,4 @@
-"""Finds commits by what a person calls them, and lists those that changed a file."""
+"""Resolve revisions and list the commits that changed a file."""
 
 from __future__ import annotations
 
@@ -21,122 +21,115 @@ from lockwarden.core.values.late_patterns import LatePattern
 from lockwarden.core.values.printable import reveal
 
 _MAX_NAME: Final = 1024
-"""Characters of what a revision may be called."""
 _MAX_SUBJECT: Final = 500
 _CONTROL: Final = LatePattern(r"[\x00-\x1f\x7f-\x9f]")
 _MEANING: Final = LatePattern(rb"[*?\[\\]")
-"""What means something in a pattern of names."""
 _FORMAT: Final = "--format=%H%x00%h%x00%at%x00%P%x00%s"
 _FIELDS: Final = 5
 _BRANCH_OF_ORIGIN: Final = LatePattern(r"(?:refs/remotes/)?origin/([A-Za-z0-9_./-]+)")
 
 
 def resolve(git: Git, name: str) -> Revision:
-    """The same as `commit_at`, with what people know it by."""
+    """Like `resolve_commit`, but include display metadata."""
     commit = commit_at(git, name)
-    doing = f"find the revision {reveal(name)}"
-    (revision,) = _listed(git, ["--no-walk", commit.id], doing=doing, name=name)
+    operation = f"find the revision {reveal(name)}"
+    (revision,) = _listed(git, ["--no-walk", commit.id], doing=operation, name=name)
     return replace(revision, ref=commit.ref)
 
 
 def commit_at(git: Git, name: str) -> Commit:
-    """The commit that `name` stands for by git's rules: a branch, a tag, an id, `HEAD~2`, `@{upstream}` and so on.
+    """Resolve a revision such as a branch, tag, ID, `HEAD~2` or `@{upstream}` to a commit.
 
-    A name that may stand for another commit as well is refused; see `full_names`. Raises UnknownRevisionError when it
-    stands for none, for several, or for something that is no commit; GitError when git cannot tell.
+    Raises UnknownRevisionError if it is unknown, ambiguous (see `ref_names`) or not a commit, and GitError if Git
+    fails.
     """
-    shown = reveal(name[:_MAX_NAME])
+    display_name = reveal(name[:_MAX_NAME])
     if not name or len(name) > _MAX_NAME or name.startswith("-") or _CONTROL.search(name):
         raise UnknownRevisionError(
-            f"“{shown}” is not a revision", code="bad-revision", hint="name a branch, a tag or a commit, such as HEAD~1"
+            f"“{display_name}” is not a revision",
+            code="bad-revision",
+            hint="name a branch, a tag or a commit, such as HEAD~1",
         )
-    doing = f"find the revision {shown}"
-    id_ = _known_object(git, name, doing=doing) or _told_by_rev_parse(git, name, doing=doing)
-    commit = commit_of(git, id_, doing=doing)
+    operation = f"find the revision {display_name}"
+    id_ = _known_object(git, name, doing=operation) or _told_by_rev_parse(git, name, doing=operation)
+    commit = commit_of(git, id_, doing=operation)
     if not commit:
-        answer = git.ask("rev-parse", "--verify", "--end-of-options", f"{id_}^{{commit}}", doing=doing)
-        raise _no_commit(git, name, id_, answer)
+        result = git.ask("rev-parse", "--verify", "--end-of-options", f"{id_}^{{commit}}", doing=operation)
+        raise _no_commit(git, name, id_, result)
     if (name, id_) not in git.full_names:
         git.full_names[name, id_] = full_name(git, name, id_)
     return Commit(id=commit, name=name, ref=git.full_names[name, id_])
 
 
 def _known_object(git: Git, name: str, *, doing: str) -> str:
-    """The id of the object that a name stands for; empty where there is none, or where only git's words tell why."""
+    """Return the object ID, or an empty string if `cat-file` cannot resolve the name."""
     try:
         return object_named(git, name, doing=doing)
     except GitError as error:
         if error.code == "timeout":
             raise
-        return ""  # git ends over some names, such as that of an upstream that there is not
+        return ""  # cat-file exits on some names, such as an unset @{upstream}.
 
 
 def _told_by_rev_parse(git: Git, name: str, *, doing: str) -> str:
-    """The id that a name stands for without an object of it, or else why it stands for none. Raises GitError."""
-    answer = git.ask("rev-parse", "--verify", "--end-of-options", name, doing=doing)
-    id_ = answer.printed.decode("utf-8", "replace").strip()
-    if answer.exit_code != 0 or OBJECT_ID.fullmatch(id_) is None:
-        if "short object ID" in answer.complaint:
+    """Resolve a name with `rev-parse`, which accepts missing objects and explains failures. Raises GitError."""
+    result = git.ask("rev-parse", "--verify", "--end-of-options", name, doing=doing)
+    id_ = result.printed.decode("utf-8", "replace").strip()
+    if result.exit_code != 0 or OBJECT_ID.fullmatch(id_) is None:
+        if "short object ID" in result.complaint:
             raise beginning_with(git, name)
-        if is_refused(answer):
-            raise refusal(answer, doing=doing, folder=git.folder)
+        if is_refused(result):
+            raise refusal(result, doing=doing, folder=git.folder)
         raise _unknown(git, name)
     return id_
 
 
 def left_at(git: Git, revision: Commit) -> Commit:
-    """Where the current commit's history left that of a revision: their best common ancestor, under the same name.
+    """Return the merge base of HEAD and `revision`, keeping the revision's name. Raises GitError.
 
-    It is the revision itself where the current commit builds on it, and where no common ancestor is to be found: in
-    histories that share none, and in a clone that is too shallow. Raises GitError.
+    Falls back to `revision` for unrelated histories and clones that are too shallow.
     """
-    doing = f"find where this branch left {reveal(revision.name)}"
-    if commit_of(git, "HEAD", doing=doing) == revision.id:
+    operation = f"find where this branch left {reveal(revision.name)}"
+    if commit_of(git, "HEAD", doing=operation) == revision.id:
         return revision
-    answer = git.ask("merge-base", revision.id, "HEAD", doing=doing)
-    id_ = answer.printed.decode("ascii", "replace").strip()
-    if answer.exit_code != 0 or id_ == revision.id or OBJECT_ID.fullmatch(id_) is None:
+    result = git.ask("merge-base", revision.id, "HEAD", doing=operation)
+    id_ = result.printed.decode("ascii", "replace").strip()
+    if result.exit_code != 0 or id_ == revision.id or OBJECT_ID.fullmatch(id_) is None:
         return revision
     return Commit(id=id_, name=revision.name, ref=revision.ref)
 
 
 def touching(git: Git, start: str, paths: Sequence[bytes], *, limit: int) -> list[Revision]:
-    """The commits from `start` (a full id) back that changed one of these paths, newest first. Raises GitError."""
+    """List the commits up to the full ID `start` that changed any of the paths, newest first. Raises GitError."""
     names = [os.fsdecode(path) for path in paths]
-    doing = f"list the revisions of {reveal(names[0])}"
-    return _listed(git, [f"--max-count={limit}", start, "--", *names], doing=doing, name=None)
+    operation = f"list the revisions of {reveal(names[0])}"
+    return _listed(git, [f"--max-count={limit}", start, "--", *names], doing=operation, name=None)
 
 
 def ever_changing(git: Git, start: str, paths: Sequence[bytes], *, limit: int) -> list[Revision]:
-    """All commits up to `start` (a full id) that changed one of these paths, by whichever parents, newest first.
-
-    Merges do not hide what one of their sides had, as they do in `touching`. Raises GitError.
-    """
+    """Like `list_path_history`, but include commits that history simplification would hide behind merges."""
     names = [os.fsdecode(path) for path in paths]
-    doing = f"list all revisions of {reveal(names[0])}"
-    return _listed(git, ["--full-history", f"--max-count={limit}", start, "--", *names], doing=doing, name=None)
+    operation = f"list all revisions of {reveal(names[0])}"
+    return _listed(git, ["--full-history", f"--max-count={limit}", start, "--", *names], doing=operation, name=None)
 
 
 def is_shallow(git: Git) -> bool:
-    """Whether the clone lacks what commits come from. Raises GitError."""
-    doing = "tell whether the clone is shallow"
-    return git.tell("rev-parse", "--is-shallow-repository", doing=doing).strip() == b"true"
+    operation = "tell whether the clone is shallow"
+    return git.tell("rev-parse", "--is-shallow-repository", doing=operation).strip() == b"true"
 
 
 def changing_any(git: Git, start: str, name: bytes, *, limit: int) -> list[Revision]:
-    """The commits from `start` (a full id) back by way of first parents that changed a file of this name, in whatever
-    folder, newest first. Raises GitError.
-    """
+    """List the first-parent commits up to `start` that changed any file with this name, newest first."""
     pattern = os.fsdecode(_MEANING.sub(rb"\\\g<0>", name))
-    doing = f"list the revisions of {reveal(os.fsdecode(name))}"
+    operation = f"list the revisions of {reveal(os.fsdecode(name))}"
     arguments = ["--first-parent", f"--max-count={limit}", start, "--", f":(top,glob)**/{pattern}"]
-    return _listed(git, arguments, doing=doing, name=None, patterns=True)
+    return _listed(git, arguments, doing=operation, name=None, patterns=True)
 
 
 def current_branch(git: Git) -> str | None:
-    """The name of the branch that is checked out; None when none is. It may have no commit yet. Raises GitError."""
-    answer = git.ask("symbolic-ref", "--quiet", "--short", "HEAD", doing="tell the current branch")
-    return os.fsdecode(answer.printed).removesuffix("\n") if answer.exit_code == 0 else None
+    """Return the current branch, which may be unborn, or None if HEAD is detached. Raises GitError."""
+    result = git.ask("symbolic-ref", "--quiet", "--short", "HEAD", doing="tell the current branch")
+    return os.fsdecode(result.printed).removesuffix("\n") if result.exit_code == 0 else None
 
 
 def is_head_unborn(git: Git) -> bool:
@@ -148,10 +141,10 @@ def is_head_unborn(git: Git) -> bool:
 def _listed(
     git: Git, arguments: Sequence[str], *, doing: str, name: str | None, patterns: bool = False
 ) -> list[Revision]:
-    """What `rev-list` lists. Each commit's fields are on one line of their own, under one that repeats its id."""
+    """Run `git rev-list` and parse its output, skipping the `commit ID` header lines."""
     pathspecs = ("--no-literal-pathspecs",) if patterns else ()
-    printed = git.tell(*pathspecs, "rev-list", "--encoding=UTF-8", _FORMAT, *arguments, doing=doing)
-    lines = [line.split(b"\0", _FIELDS - 1) for line in printed.split(b"\n")]
+    stdout = git.tell(*pathspecs, "rev-list", "--encoding=UTF-8", _FORMAT, *arguments, doing=doing)
+    lines = [line.split(b"\0", _FIELDS - 1) for line in stdout.split(b"\n")]
     return [_revision(*fields, name=name) for fields in lines if len(fields) == _FIELDS]
 
 
@@ -175,22 +168,22 @@ def _time(seconds: bytes) -> datetime | None:
 
 
 def _no_commit(git: Git, name: str, id_: str, answer: GitOutput) -> GitError:
-    """The error for an id that was found and that no commit can be had from. Raises GitError when that is damage."""
-    doing = f"find the revision {reveal(name)}"
-    (found,) = sizes(git, [id_], doing=doing)
-    if found is None:
+    """Build the error for an object ID that does not resolve to a commit. Raises GitError on corruption."""
+    operation = f"find the revision {reveal(name)}"
+    (header,) = sizes(git, [id_], doing=operation)
+    if header is None:
         return _unknown(git, name)
-    if found[0] == "commit":
-        return refusal(answer, doing=doing, folder=git.folder)
+    if header[0] == "commit":
+        return refusal(answer, doing=operation, folder=git.folder)
     return UnknownRevisionError(
-        f"the revision {reveal(name)} is a {found[0]} from which no commit can be had here",
+        f"the revision {reveal(name)} is a {header[0]} from which no commit can be had here",
         code="not-a-commit",
         hint="name a branch, a tag or a commit",
     )
 
 
 def _unknown(git: Git, name: str) -> UnknownRevisionError:
-    """The error for a revision that is not here; says how to get it where the clone is not a whole one."""
+    """Build the error for an unknown revision, with a fetch command if one may help."""
     shallow = is_shallow(git)
     branch = _BRANCH_OF_ORIGIN.fullmatch(name)
     if branch is not None:

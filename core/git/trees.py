@@ -1,7 +1,7 @@
-"""Finds a file in the tree of a commit, following symbolic links only as far as they stay inside that tree.
+"""Look up files in a commit's tree, following only symlinks that stay inside it.
 
-The text of a link is never taken for a file: either the file that it leads to at the same commit is read, or the
-link is an error.
+A symlink's target path is never returned as file contents. Either the target is read from the same commit or the lookup
+fails.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.printable import reveal
 
 _LINK_BYTES: Final = 4096
-"""Length of the text of a symbolic link; systems allow no longer path."""
+"""Maximum length of a symlink target (PATH_MAX)."""
 _MAX_STEPS: Final = 500
-"""Folders, parents and links on the way to one file."""
+"""Maximum number of path components visited in one lookup."""
 _LFS_POINTER: Final = b"version https://git-lfs.github.com/spec/"
 
 
@@ -27,39 +27,39 @@ class TreeFile(Struct, frozen=True, kw_only=True):
     """A file in a tree."""
 
     path: bytes
-    """Where it stands, after all links."""
+    """The path after resolving symlinks."""
     id: str
     linked: bool
-    """Whether a symbolic link led there."""
+    """Whether a symlink was followed."""
 
 
 def read_file(git: Git, commit: str, path: bytes) -> tuple[TreeFile, bytes] | None:
-    """The file at `path` of a commit, a full id; None when nothing is there. Raises GitError like `find`."""
-    found = find(git, commit, path)
-    if found is None:
+    """Return a file and its contents at a full commit ID, or None. Raises like `find_tree_file`."""
+    tree_file = find(git, commit, path)
+    if tree_file is None:
         return None
-    doing = _reading(found.path, commit)
-    data = read_object(git, found.id, "blob", limit=git.limits.file_bytes, doing=doing)
+    operation = _reading(tree_file.path, commit)
+    data = read_object(git, tree_file.id, "blob", limit=git.limits.file_bytes, doing=operation)
     if data.startswith(_LFS_POINTER):
         raise GitError(
-            f"git could not {doing}: Git LFS keeps its content elsewhere, and only a pointer to it is committed",
+            f"git could not {operation}: Git LFS keeps its content elsewhere, and only a pointer to it is committed",
             code="lfs-pointer",
             hint="take lock files out of Git LFS: they are small texts that people review",
         )
-    return found, data
+    return tree_file, data
 
 
 def find(git: Git, commit: str, path: bytes) -> TreeFile | None:
-    """Where the file at `path` of a commit stands; None when nothing is there.
+    """Resolve a path in a commit, or return None if it does not exist.
 
-    Raises GitError when it is a folder or a submodule or lies in one, when it is a symbolic link that leaves the tree
-    or leads nowhere, or when an object on the way cannot be read.
+    Raises GitError for a directory, a path at or inside a submodule, a broken or escaping symlink, or an unreadable
+    object.
     """
     return _Walk(git, commit, path).find()
 
 
 def names_in(git: Git, commit: str, path: bytes) -> tuple[bytes, ...] | None:
-    """The names in the folder at `path` of a commit; None when nothing or no folder is there. Raises like `find`."""
+    """List a commit's directory, following symlinks. Return None if there is none. Raises GitError."""
     walk = _Walk(git, commit, path)
     try:
         walk.find()
@@ -71,34 +71,31 @@ def names_in(git: Git, commit: str, path: bytes) -> tuple[bytes, ...] | None:
 
 
 def names_at(git: Git, commit: str, path: bytes) -> tuple[bytes, ...]:
-    """The names in the folder at `path` of a commit, to which no link leads; none when it is no folder.
-
-    Raises GitError when it cannot be read.
-    """
-    doing = f"list a folder of {commit[:12]}"
+    """List a commit's directory without following symlinks. Empty if there is none. Raises GitError."""
+    operation = f"list a folder of {commit[:12]}"
     if not path:
-        return tuple(read_folder(git, tree_of(git, commit, doing=doing), doing=doing))
+        return tuple(read_folder(git, tree_of(git, commit, doing=operation), doing=operation))
     entry = entry_at(git, commit, path)
-    there = entry is not None and entry.kind is ObjectKind.FOLDER
-    return tuple(read_folder(git, entry.id, doing=doing)) if entry is not None and there else ()
+    is_directory = entry is not None and entry.kind is ObjectKind.FOLDER
+    return tuple(read_folder(git, entry.id, doing=operation)) if entry is not None and is_directory else ()
 
 
 def nearest(git: Git, commit: str, place: bytes, name: bytes) -> tuple[bytes, bytes] | None:
-    """Path and bytes of the nearest file of this name from the folder of `place` up to the root of a commit's tree.
+    """Return the path and contents of the nearest `name` from `git_path`'s directory upwards, or None.
 
-    A folder of the way that is none there, a link or a submodule, ends it: what lies above still counts. None when no
-    folder has one. Raises GitError when the nearest is not a plain file, or when it cannot be read.
+    If a component is missing, a symlink or a submodule, the search starts above it. Raises GitError if the match is
+    unreadable or not a regular file.
     """
-    doing = _reading(name, commit)
-    above = b""
-    folders = [(above, read_folder(git, tree_of(git, commit, doing=doing), doing=doing))]
+    operation = _reading(name, commit)
+    parent = b""
+    directories = [(parent, read_folder(git, tree_of(git, commit, doing=operation), doing=operation))]
     for part in place.split(b"/")[:-1]:
-        entry = folders[-1][1].get(part)
+        entry = directories[-1][1].get(part)
         if entry is None or entry.kind is not ObjectKind.FOLDER:
             break
-        above += part + b"/"
-        folders.append((above, read_folder(git, entry.id, doing=doing)))
-    for prefix, entries in reversed(folders):
+        parent += part + b"/"
+        directories.append((parent, read_folder(git, entry.id, doing=operation)))
+    for prefix, entries in reversed(directories):
         entry = entries.get(name)
         if entry is not None:
             return prefix + name, _plain(git, entry, prefix + name, commit)
@@ -106,41 +103,41 @@ def nearest(git: Git, commit: str, place: bytes, name: bytes) -> tuple[bytes, by
 
 
 def read_plain(git: Git, commit: str, path: bytes) -> bytes | None:
-    """The bytes of a file of a commit that is reached without any link; None when nothing is there.
+    """Return a file's contents at a commit, or None if it is missing.
 
-    Raises GitError when a link or a submodule is on the way, or when it is not a plain file.
+    Raises GitError if it is not a regular file or the path crosses a symlink or submodule.
     """
     entry = entry_at(git, commit, path)
     return None if entry is None else _plain(git, entry, path, commit)
 
 
 def entry_at(git: Git, commit: str, path: bytes) -> Entry | None:
-    """What stands at a path of a commit, or instead of a folder on the way to it; None when nothing does."""
-    doing = _reading(path, commit)
-    entry = Entry(kind=ObjectKind.FOLDER, id=tree_of(git, commit, doing=doing))
+    """Return the entry at a path, or its first non-directory ancestor. Return None if it is missing."""
+    operation = _reading(path, commit)
+    entry = Entry(kind=ObjectKind.FOLDER, id=tree_of(git, commit, doing=operation))
     for part in path.split(b"/"):
         if entry.kind is not ObjectKind.FOLDER:
             return entry
-        below = read_folder(git, entry.id, doing=doing).get(part)
-        if below is None:
+        child = read_folder(git, entry.id, doing=operation).get(part)
+        if child is None:
             return None
-        entry = below
+        entry = child
     return entry
 
 
 def _plain(git: Git, entry: Entry, path: bytes, commit: str) -> bytes:
-    doing = _reading(path, commit)
+    operation = _reading(path, commit)
     if entry.kind is not ObjectKind.FILE:
         raise GitError(
-            f"git could not {doing}: it, or a folder on the way to it, is a {entry.kind} there",
+            f"git could not {operation}: it, or a folder on the way to it, is a {entry.kind} there",
             code="not-a-file",
             hint="have a plain file in its place; a link could lead anywhere",
         )
-    return read_object(git, entry.id, "blob", limit=git.limits.file_bytes, doing=doing)
+    return read_object(git, entry.id, "blob", limit=git.limits.file_bytes, doing=operation)
 
 
 def shown(path: bytes) -> str:
-    """A path from git, made safe to show."""
+    """Decode and escape a Git path for display."""
     return reveal(path.decode("utf-8", "backslashreplace"))
 
 
@@ -149,7 +146,7 @@ def _reading(path: bytes, commit: str) -> str:
 
 
 class _Walk:
-    """One search: the folders entered so far, and what of the path is still ahead."""
+    """The state of one path lookup in a commit's tree."""
 
     def __init__(self, git: Git, commit: str, path: bytes) -> None:
         self._git = git
@@ -192,11 +189,11 @@ class _Walk:
         raise self._error("its path is too long", code="broken-symlink")
 
     def names(self) -> tuple[bytes, ...]:
-        """What is in the folder that the search has come to."""
+        """List the directory that the lookup reached."""
         return tuple(read_folder(self._git, self._folders[-1], doing=self._doing))
 
     def _look(self, name: bytes) -> Entry | None:
-        """What has a name in the present folder; links can lead through the same folders again and again."""
+        """Look up a name in the current directory. Cached because symlinks can revisit directories."""
         key = (self._folders[-1], name)
         if key not in self._known:
             self._known[key] = read_folder(self._git, self._folders[-1], doing=self._doing).get(name)
@@ -214,16 +211,16 @@ class _Walk:
         self._names.pop()
 
     def _follow(self, entry: Entry) -> None:
-        """Put what a link says in the place of its name."""
+        """Push a symlink's target onto the remaining path."""
         self._links += 1
         if self._links > self._git.limits.links:
             raise self._error("symbolic links go in a circle there", code="broken-symlink")
-        text = read_object(self._git, entry.id, "blob", limit=_LINK_BYTES, doing=self._doing)
-        if text.startswith(b"/"):
+        target = read_object(self._git, entry.id, "blob", limit=_LINK_BYTES, doing=self._doing)
+        if target.startswith(b"/"):
             raise self._error("it is a symbolic link there, which leads out of the repository", code="symlink-outside")
-        if not text or b"\0" in text:
+        if not target or b"\0" in target:
             raise self._error("it is a symbolic link there, which leads nowhere", code="broken-symlink")
-        self._ahead.extend(text.split(b"/")[::-1])
+        self._ahead.extend(target.split(b"/")[::-1])
 
     def _error(self, why: str, *, code: str) -> GitError:
         return GitError(

@@ -1,7 +1,7 @@
-"""What lies in the reach of a change: whatever is looked for by way of the working tree that it is checked out in.
+"""Identify paths that a change under review can control.
 
-A file counts as in reach as soon as any step of the way to it, links included, lies in such a working tree: whoever
-writes the tree chooses what is found there, wherever it lies in the end.
+A path is untrusted if any step of its resolution, including symlinks, passes through the change's working tree. The
+change's author then controls where the path ends.
 """
 
 from __future__ import annotations
@@ -19,66 +19,66 @@ from lockwarden.core.system.symlinks import way_to
 from lockwarden.core.values.errors import GitError
 
 _GIT_FILE: Final = "gitdir: "
-"""How a `.git` begins that is a file: of a submodule, and of a working tree beside the first one."""
+"""Prefix of the `.git` file in a submodule or linked worktree."""
 
 
 class Entered(Struct, frozen=True):
-    """Where the way to a path comes into a working tree first, and what of the way is left."""
+    """The first working tree that a path enters, and the rest of the path."""
 
     root: Path
     below: str
-    """Relative to the root, with slashes, as it is written; empty for the root itself."""
+    """Unresolved, with forward slashes. Empty for the root itself."""
 
 
 class Reach(Struct, frozen=True):
-    """The working trees of what is reviewed."""
+    """The working trees under review."""
 
     roots: tuple[Path, ...] = ()
-    """Absolute and without links."""
+    """Absolute paths without symlinks."""
 
     @classmethod
     def of(cls, paths: Iterable[str], *, recursive: bool = False) -> Reach:
-        """The working trees that files or folders lie in; with `recursive` also those of all lock files below."""
+        """Collect the working trees that contain `paths` and, if `recursive`, any lock files below them."""
         roots: set[Path] = set()
         for path in map(Path, paths):
-            # What is wrong with a path is told where it is read.
+            # Invalid paths are reported when they are read.
             with contextlib.suppress(OSError, ValueError, GitError):
                 roots.update(_trees_around(path))
                 if recursive and path.is_dir():
                     from lockwarden.core.system.lock_file_search import FoundLockFile, files_below
 
-                    found = (each for each in files_below(path) if isinstance(each, FoundLockFile))
-                    roots.update(root for file in found for root in _trees_around(file.path))
+                    lock_files = (entry for entry in files_below(path) if isinstance(entry, FoundLockFile))
+                    roots.update(root for file in lock_files for root in _trees_around(file.path))
         return cls(tuple(sorted(roots)))
 
     def entered(self, path: str | PurePath, directory: str | PurePath) -> Entered | None:
-        """Where the way to a path, relative to `directory`, leads through a working tree; None when it does not."""
+        """Return where a path relative to `directory` enters a working tree, or None if the path is trusted."""
         if not self.roots or "\0" in str(path):
             return None
-        known = {_identity(root): root for root in self.roots}
-        for place, ahead in way_to(os.path.join(directory, path)):  # noqa: PTH118 - dots have to stay
-            root = Path(place) if Path(place) in self.roots else known.get(_identity(place))
-            # The root itself is no part of the tree, so that leaving it at once leads where it always led.
-            if root is not None and ahead[:1] != [".."]:
-                return Entered(root, "/".join(ahead))
+        roots_by_id = {_identity(root): root for root in self.roots}
+        for step, remaining in way_to(os.path.join(directory, path)):  # noqa: PTH118 - preserve dot components
+            root = Path(step) if Path(step) in self.roots else roots_by_id.get(_identity(step))
+            # A change cannot replace the root itself, so "root/.." is safe.
+            if root is not None and remaining[:1] != [".."]:
+                return Entered(root, "/".join(remaining))
         return None
 
 
 NO_REACH: Final = Reach()
-"""Of nothing: where no change is under review."""
+"""Used when no change is under review."""
 
 
 def _trees_around(path: Path) -> Iterator[Path]:
-    """The nearest working trees upwards of a path, and of where it leads when it is a link.
+    """Yield the working trees that contain a path or its symlink target.
 
-    Around a submodule also the one that has it: which repository lies there is for a change of that one to choose.
+    Superprojects are included, because they control the contents of their submodules.
     """
     entry = entry_of(path.absolute())
-    for place in {entry, Path(os.path.realpath(entry))}:
+    for start in {entry, Path(os.path.realpath(entry))}:
         inner: Path | None = None
-        for folder in (place, *place.parents):
-            if os.path.lexists(folder / ".git"):
-                root = Path(os.path.realpath(folder))
+        for directory in (start, *start.parents):
+            if os.path.lexists(directory / ".git"):
+                root = Path(os.path.realpath(directory))
                 if inner is not None and not _is_submodule(inner, root):
                     break
                 yield root
@@ -86,24 +86,24 @@ def _trees_around(path: Path) -> Iterator[Path]:
 
 
 def _is_submodule(inner: Path, outer: Path) -> bool:
-    """Whether git keeps the one working tree's repository among the other's submodules, as every checkout does."""
+    """Return whether `inner`'s Git directory is under `outer`'s `modules` directory."""
     modules = Path(os.path.realpath(_git_folder(outer) / "modules"))
     return modules in Path(os.path.realpath(_git_folder(inner))).parents
 
 
 def _git_folder(root: Path) -> Path:
-    """Where the repository of a working tree is: its `.git`, or what that file names."""
+    """Return a working tree's Git directory, following a `.git` file."""
     entry = root / ".git"
     try:
         text = entry.read_text("utf-8", "surrogateescape") if entry.is_file() else ""
     except OSError:
         return entry
-    first = text.partition("\n")[0]
-    return root / first.removeprefix(_GIT_FILE) if first.startswith(_GIT_FILE) else entry
+    first_line = text.partition("\n")[0]
+    return root / first_line.removeprefix(_GIT_FILE) if first_line.startswith(_GIT_FILE) else entry
 
 
 def _identity(place: str | Path) -> tuple[int, int] | None:
-    """What a folder is for the system, by whatever name; None for what is not there."""
+    """Return the device and inode numbers, or None if the path does not exist."""
     try:
         status = os.lstat(place)
     except (OSError, ValueError):

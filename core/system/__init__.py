@@ -1,1 +1,1 @@
-"""Files, programs and threads of this machine, hardened."""
+"""Hardened access to files, subprocesses and threads."""

@@ -1,4 +1,4 @@
-"""Replaces files so that there is never half of one: a temporary file in the same folder takes over the name."""
+"""Replace files atomically by renaming a temporary file in the same directory."""
 
 from __future__ import annotations
 
@@ -12,26 +12,25 @@ from pathlib import Path
 
 @contextmanager
 def written_beside(target: Path, data: bytes, *, like: os.stat_result | None = None) -> Iterator[Path]:
-    """A temporary file with the content, on the disk, in the folder of the target; what is left of it is removed.
+    """Yield a synced temporary file next to `target`, and remove it on exit. Raises OSError.
 
-    It has the mode and if possible the owner of another file, or those of any new file. To rename it to the target is
-    the caller's business, after a last look at what is there; `sync_folder` puts that name on the disk too. Raises
-    OSError.
+    The file gets the mode and, if possible, the owner of `like`. The caller should recheck the target, rename the file
+    and call `sync_directory`.
     """
     temporary = target.with_name(f"{target.name}.{secrets.token_hex(8)}.tmp")
-    # Before the `try`: what somebody has put there is not ours to remove.
+    # Outside the `try`, so that a pre-existing file is never removed.
     descriptor = _made(temporary, like)
     try:
         _fill(descriptor, data, like)
         yield temporary
     finally:
-        # After the renaming there is nothing left to remove. This also runs when the operator interrupts.
+        # Cleans up after errors and interrupts. After a rename, the file is already gone.
         with suppress(OSError):
             temporary.unlink(missing_ok=True)
 
 
 def _made(temporary: Path, like: os.stat_result | None) -> int:
-    """A descriptor of a file that was not there, nor any link of its name. Raises OSError."""
+    """Create a file and return its descriptor. Raises OSError if the name exists, even as a symlink."""
     flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | getattr(os, "O_BINARY", 0)
     return os.open(temporary, flags, 0o666 if like is None else 0o600)
 
@@ -48,7 +47,7 @@ def _fill(descriptor: int, data: bytes, like: os.stat_result | None) -> None:
 
 
 def sync_folder(folder: Path) -> None:
-    """Put the new name on the disk too, where the system allows it; the content is safe already."""
+    """Make a rename durable. Errors are ignored because the file's contents are already synced."""
     with suppress(OSError):
         descriptor = os.open(folder, os.O_RDONLY)
         try:
@@ -58,5 +57,5 @@ def sync_folder(folder: Path) -> None:
 
 
 def reason_of(error: Exception) -> str:
-    """Why something failed, in the system's words where it has some."""
+    """Return the OS error text if available, otherwise the exception's message."""
     return (isinstance(error, OSError) and error.strerror) or str(error)

@@ -1,4 +1,4 @@
-"""Runs blocking functions in threads so that a cancellation waits until they have let go of their files."""
+"""Run blocking functions in threads, waiting on cancellation until they release their files."""
 
 from __future__ import annotations
 
@@ -12,25 +12,25 @@ _T = TypeVar("_T")
 
 
 async def in_thread(function: Callable[..., _T], *arguments: object, stop: Callable[[], object] | None = None) -> _T:
-    """Run a blocking function in a thread. When cancelled, call `stop` and wait until it has let go of its files.
+    """Run a function in a thread. On cancellation, call `stop` and wait for the function to return.
 
-    Cancelling again, as a closing event loop does, does not cut the wait short.
+    Repeated cancellation, as during event loop shutdown, does not interrupt the wait.
     """
-    work = asyncio.get_running_loop().run_in_executor(None, function, *arguments)
+    future = asyncio.get_running_loop().run_in_executor(None, function, *arguments)
     try:
-        return await asyncio.shield(work)
+        return await asyncio.shield(future)
     except asyncio.CancelledError:
         if stop is not None:
             stop()
-        while not work.done():
-            with contextlib.suppress(asyncio.CancelledError):  # the first one is raised below
-                await asyncio.wait([work])
-        if not work.cancelled():
-            work.exception()  # seen, so that nobody is warned about it
+        while not future.done():
+            with contextlib.suppress(asyncio.CancelledError):  # The original cancellation is re-raised below.
+                await asyncio.wait([future])
+        if not future.cancelled():
+            future.exception()  # Avoids the "exception was never retrieved" warning.
         raise
 
 
 async def stoppable(function: Callable[[Callable[[], bool]], _T]) -> _T:
-    """Run a blocking function that asks again and again whether to stop; it is told so once this task is cancelled."""
+    """Run a function in a thread, passing it a callback that returns True once this task is cancelled."""
     stop = threading.Event()
     return await in_thread(function, stop.is_set, stop=stop.set)

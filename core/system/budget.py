@@ -1,8 +1,8 @@
-"""What auditing one release may cost in all: time, gpg's time, bytes of documents, hashes.
+"""Cumulative resource limits for auditing one release.
 
-Limits elsewhere are for one thing each, and a server can send many things. What goes beyond is no answer, with the name
-of the limit; so a verdict says less for it and never more. An allowance goes with the task that audits a release, and
-with every task that this starts, as a cancellation does; what several releases share is charged to whoever asks first.
+Per-item limits are not enough, because a server can send many items. Exceeding the budget is treated as a missing
+response, so it can only weaken a verdict. Child tasks inherit the release's budget. Work that releases share is charged
+to the first one that requests it.
 """
 
 from __future__ import annotations
@@ -23,31 +23,31 @@ _MIB: Final = 1024 * 1024
 
 
 class AuditLimits(Struct, frozen=True, kw_only=True):
-    """How much one release may ask for, over all its sources. Real ones stay below a hundredth of most."""
+    """Limits per release, across all sources. Real releases use less than 1% of most of them."""
 
     seconds: float = 600.0
     """From the first request to the last response, excluding time lost to other releases' downloads."""
     gpg_seconds: float = 60.0
-    """While gpg runs, all runs together. One takes some hundredths."""
+    """Total gpg run time. One run takes tens of milliseconds."""
     document_bytes: int = 32 * _MIB
-    """Everything but packages, once its encoding is undone. A large list of versions has one MiB."""
+    """Total decoded size of metadata. A large version list is about 1 MiB."""
     hashes: int = 5_000
-    """Different ones that are listed or reported. A release with fifteen platforms has some fifty."""
+    """Distinct hashes. A release with 15 platforms has about 50."""
     mentions: int = 100_000
-    """Hashes that are listed or reported, counted each time."""
+    """Hashes, counting duplicates."""
     hashes_of_all: int = 50_000
-    """Different ones of each release, over all releases that are audited together."""
+    """Sum of each release's distinct hashes over the whole audit."""
 
 
 class Total:
-    """What all releases of an audit have used together."""
+    """Usage shared by all releases in an audit."""
 
     def __init__(self) -> None:
         self.hashes = 0
 
 
 class Allowance:
-    """What is left of the limits for one release. Safe to use from several threads, but for `charge_hashes`."""
+    """Tracks one release's resource usage. Thread-safe except for `charge_hashes`."""
 
     def __init__(self, limits: AuditLimits, total: Total | None = None) -> None:
         self._limits = limits
@@ -59,11 +59,11 @@ class Allowance:
         self._gpg_seconds = 0.0
 
     def charge_document(self, size: int, *, stage: Stage) -> None:
-        """Count bytes of a document. Raises NoAnswerError once all of them together are more than the limit."""
+        """Charge metadata bytes. Raises NoAnswerError once the total exceeds the limit."""
         with self._lock:
             self._document_bytes += size
-            over = self._document_bytes > self._limits.document_bytes
-        if over:
+            exceeded = self._document_bytes > self._limits.document_bytes
+        if exceeded:
             raise NoAnswerError(
                 f"the documents of this release have more than {self._limits.document_bytes} bytes together, which is"
                 " the limit; the rest was not read",
@@ -73,25 +73,25 @@ class Allowance:
             )
 
     def charge_hashes(self, hashes: Sequence[Hash], *, stage: Stage) -> None:
-        """Count the hashes that a document gives. Raises NoAnswerError where they would be more than a limit in all.
+        """Charge a document's hashes. Raises NoAnswerError if they would exceed a limit.
 
-        Then they are not counted, so that a smaller document may still be read.
+        Rejected hashes are not charged, so a smaller document may still be accepted.
         """
         limits = self._limits
         new = set(hashes) - self._hashes
         if len(self._hashes) + len(new) > limits.hashes:
-            over = f"this release would have more than {limits.hashes} in all"
+            reason = f"this release would have more than {limits.hashes} in all"
         elif self._mentions + len(hashes) > limits.mentions:
-            over = f"this release would name hashes more than {limits.mentions} times in all"
+            reason = f"this release would name hashes more than {limits.mentions} times in all"
         elif self._total.hashes + len(new) > limits.hashes_of_all:
-            over = f"all releases together would have more than {limits.hashes_of_all}"
+            reason = f"all releases together would have more than {limits.hashes_of_all}"
         else:
             self._hashes |= new
             self._mentions += len(hashes)
             self._total.hashes += len(new)
             return
         raise NoAnswerError(
-            f"a document with {len(hashes)} hashes was not used, since {over}, which is the limit",
+            f"a document with {len(hashes)} hashes was not used, since {reason}, which is the limit",
             stage=stage,
             code=ProblemCode.TOO_MANY_HASHES,
             hint=_HINT,
@@ -99,17 +99,15 @@ class Allowance:
 
     @property
     def gpg_seconds_left(self) -> float:
-        """How long gpg may still run; zero or less for not at all."""
+        """Zero or negative once the limit is reached."""
         with self._lock:
             return self._limits.gpg_seconds - self._gpg_seconds
 
     def charge_gpg(self, seconds: float) -> None:
-        """Count the time of one run of gpg."""
         with self._lock:
             self._gpg_seconds += seconds
 
     def gpg_spent(self) -> NoAnswerError:
-        """The error for what gpg was not asked any more."""
         return NoAnswerError(
             f"gpg has worked {self._limits.gpg_seconds:g} seconds for this release, which is the limit; the rest of its"
             " keys and signatures was not checked",
@@ -123,10 +121,10 @@ _CURRENT: Final[ContextVar[Allowance | None]] = ContextVar("allowance", default=
 
 
 def begin_allowance(limits: AuditLimits, total: Total | None = None) -> None:
-    """Charge what this task, and those that it starts from now on, ask for to a new allowance."""
+    """Start a new budget for the current task and the tasks it creates."""
     _CURRENT.set(Allowance(limits, total))
 
 
 def current_allowance() -> Allowance:
-    """The allowance of the release that is audited; outside an audit, a new one."""
+    """Return the current release's budget, or a new one outside an audit."""
     return _CURRENT.get() or Allowance(AuditLimits())

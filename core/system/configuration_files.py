@@ -1,6 +1,6 @@
-"""Reads the files of a configuration from disk: regular ones inside of one folder, up to limits, links included.
+"""Read Terraform configuration files from disk, within size limits and a root directory.
 
-A link is followed as far as it stays inside, as in shared files of versions.
+Symlinks are followed if they stay inside the root, as is common for a shared `versions.tf`.
 """
 
 from __future__ import annotations
@@ -18,37 +18,37 @@ from lockwarden.core.values.clients import Client
 
 
 def required_on_disk(folder: Path, *, within: Path, client: Client, limits: Limits | None = None) -> Required:
-    """What the root module in a folder requires, by the rules of one client. It blocks, and raises nothing.
+    """Return a root module's provider requirements under a client's rules. Blocks, and never raises.
 
-    `within` is the repository's root, absolute and without links.
+    `within` is the repository root, as an absolute path without symlinks.
     """
     limits = limits or Limits()
     return required_in(Path(os.path.realpath(folder)), FolderFiles(within, limits), client=client, limits=limits)
 
 
 class FolderFiles:
-    """The files inside of one folder, as many as the limits allow."""
+    """Implements `ConfigurationFiles` for a directory on disk."""
 
     def __init__(self, within: Path, limits: Limits) -> None:
-        """`within` is absolute and without links."""
+        """`within` must be an absolute path without symlinks."""
         self.within = within
         self._limits = limits
         self._spent = Spending(limits)
 
     def real(self, path: Path) -> Path:
-        """The place that a client finds by a path, which it cleans before it follows links; a bad path as it is."""
+        """Normalize a path and then resolve symlinks, as the clients do. An invalid path is only normalized."""
         clean = os.path.normpath(path)
         try:
             return Path(os.path.realpath(clean))
-        except ValueError:  # a NUL, or half a character
+        except ValueError:  # A NUL or a lone surrogate.
             return Path(clean)
 
     def holds(self, path: Path) -> bool:
-        """Whether something has this name, be it a link that leads nowhere."""
+        """Return whether the path exists, even as a broken symlink."""
         return os.path.lexists(path)
 
     def folder(self, path: Path) -> Folder | None:
-        """The names in a folder; None where there is none. Raises UnreadableProblem."""
+        """List a directory, or return None if it is missing. Raises UnreadableProblem."""
         try:
             real = Path(os.path.realpath(path))
             if real != self.within and self.within not in real.parents:
@@ -64,12 +64,12 @@ class FolderFiles:
         return Folder(path=real, names=tuple(names), complete=len(names) <= self._limits.names)
 
     def body(self, path: Path) -> Body | None:
-        """What a configuration file says; None for a folder, which the clients pass over. Raises UnreadableProblem."""
+        """Parse a file. Return None for a directory, which the clients skip. Raises UnreadableProblem."""
         data = self.read(path)
         return None if data is None else body_of(data, path.name)
 
     def read(self, path: Path) -> bytes | None:
-        """The bytes of a file; None for a folder. Raises UnreadableProblem."""
+        """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
         try:
             return self._read(path)
         except OSError as error:

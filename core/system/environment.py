@@ -1,6 +1,6 @@
-"""What only the process knows: its environment, the time, its proxies, the user's folders. Nothing else asks for these.
+"""The single point of access to the process environment, clock, proxies and user directories.
 
-Everything below is handed what it needs of them.
+Lower layers receive these values as arguments.
 """
 
 from __future__ import annotations
@@ -17,12 +17,11 @@ _NAME: Final = "lockwarden"
 
 
 def environment() -> Mapping[str, str]:
-    """The process's environment variables, as they are whenever they are looked at."""
+    """Return a live view of the environment variables."""
     return os.environ
 
 
 def clock() -> datetime:
-    """The time now, in UTC."""
     return datetime.now(UTC)
 
 
@@ -36,15 +35,15 @@ def proxies() -> Mapping[str, str]:
 
 
 def cache_folder() -> Path:
-    """Where packages and facts are kept for this user."""
+    """Return the user's directory for cached packages and metadata."""
     return platformdirs.user_cache_path(_NAME)
 
 
 def state_folder() -> Path:
-    """Where the user's own key lies."""
+    """Return the directory that stores the user's cache authentication key."""
     return platformdirs.user_state_path(_NAME)
 
 
 def settings_file() -> Path:
-    """Where this user's settings are, if there are any."""
+    """Return the path of the user's settings file, which may not exist."""
     return platformdirs.user_config_path(_NAME) / "settings.toml"

@@ -1,6 +1,6 @@
-"""The operator's own programs that a review is left for: an editor at a line, a browser. Never the repository's.
+"""Launch the user's editor or browser.
 
-Which ones, the environment says. A program is named by its whole path, or looked for in the absolute folders of PATH.
+Programs must have an absolute path or be in an absolute PATH entry, so that they cannot come from the checkout.
 """
 
 from __future__ import annotations
@@ -18,14 +18,13 @@ from lockwarden.core.values.web_links import web_link
 
 _EDITOR_VARIABLES: Final = ("VISUAL", "EDITOR")
 _EDITORS: Final = ("vi", "nano")
-"""Where the environment names none."""
 _WITH_PLUS: Final = frozenset(
     (
         *("vi", "vim", "nvim", "view", "gvim", "ex", "ed"),
         *("nano", "pico", "emacs", "emacsclient", "joe", "jed", "kak", "micro", "mg", "ne", "mcedit"),
     )
 )
-"""Editors that take the line before the file, as POSIX has it of `ex`."""
+"""Editors that accept `+LINE FILE`, like POSIX `ex`."""
 _GO_TO: Final = frozenset(("code", "code-insiders", "codium", "vscodium", "cursor", "windsurf"))
 _WITH_COLON: Final = frozenset(("hx", "helix", "subl", "sublime_text", "zed", "zeditor"))
 _ON_THEIR_OWN: Final = {
@@ -33,46 +32,51 @@ _ON_THEIR_OWN: Final = {
     **dict.fromkeys(("subl", "sublime_text", "zed", "zeditor"), "--wait"),
     "gvim": "--nofork",
 }
-"""What makes them end only when the file is closed, since the review goes on then."""
+"""Flags that keep GUI editors running until the file is closed, when the review resumes."""
 _OPENERS: Final = ("xdg-open", "wslview", "open")
 _SOON: Final = 3.0
-"""Seconds within which a browser that cannot be opened says so."""
+"""How long to wait for a browser to report a launch failure."""
 
 
 def editor_command(environ: Mapping[str, str], path: Path, line: int, *, setting: str = "") -> list[str]:
-    """What opens a file at a line, from 1; `setting` is a command that counts before the environment.
+    """Return the command that opens a file at a 1-based line. Raises ToolError if no editor is available.
 
-    Raises ToolError where there is no editor.
+    `setting` takes precedence over VISUAL and EDITOR.
     """
-    said = next(
-        (each for each in (setting, *(environ.get(name, "") for name in _EDITOR_VARIABLES)) if each.strip()), ""
+    command = next(
+        (
+            candidate
+            for candidate in (setting, *(environ.get(name, "") for name in _EDITOR_VARIABLES))
+            if candidate.strip()
+        ),
+        "",
     )
-    words = _words(said) if said else _usual(environ)
-    program = _program(words[0], environ)
-    return [program, *_at_line(words, Path(os.path.abspath(path)), max(1, line))]  # noqa: PTH100 - links stay
+    argv = _words(command) if command else _usual(environ)
+    program = _program(argv[0], environ)
+    return [program, *_at_line(argv, Path(os.path.abspath(path)), max(1, line))]  # noqa: PTH100 - keep symlinks
 
 
 def _words(command: str) -> list[str]:
     try:
-        words = shlex.split(command)
+        argv = shlex.split(command)
     except ValueError as error:
         raise ToolError(f"the editor “{command}” is no command: {error}", hint="correct EDITOR") from error
-    if not words:
+    if not argv:
         raise ToolError(f"the editor “{command}” is no command", hint="correct EDITOR")
-    return words
+    return argv
 
 
 def _usual(environ: Mapping[str, str]) -> list[str]:
-    found = next((editor for editor in _EDITORS if find_program(editor, environ) is not None), "")
-    if not found:
+    name = next((editor for editor in _EDITORS if find_program(editor, environ) is not None), "")
+    if not name:
         raise ToolError("no editor is known", hint="set EDITOR to the one that you like")
-    return [found]
+    return [name]
 
 
 def _program(name: str, environ: Mapping[str, str]) -> str:
     if os.sep not in name:
-        if (found := find_program(name, environ)) is not None:
-            return str(found)
+        if (path := find_program(name, environ)) is not None:
+            return str(path)
         raise ToolError(f"the program “{name}” is in no absolute folder of PATH", hint="name it by its whole path")
     if not Path(name).is_absolute():
         raise ToolError(
@@ -83,37 +87,34 @@ def _program(name: str, environ: Mapping[str, str]) -> str:
 
 
 def _at_line(words: Sequence[str], path: Path, line: int) -> list[str]:
-    """The arguments of an editor. The path is absolute, so that it is never taken for an option."""
+    """Return the editor's arguments. `path` must be absolute so that it cannot be parsed as an option."""
     name = Path(words[0]).name
-    own = _ON_THEIR_OWN.get(name, "")
-    given = [*words[1:], *([own] if own and own not in words[1:] else [])]
+    wait_flag = _ON_THEIR_OWN.get(name, "")
+    arguments = [*words[1:], *([wait_flag] if wait_flag and wait_flag not in words[1:] else [])]
     if name in _GO_TO:
-        return [*given, "--goto", f"{path}:{line}"]
+        return [*arguments, "--goto", f"{path}:{line}"]
     if name in _WITH_COLON:
-        return [*given, f"{path}:{line}"]
-    return [*given, *([f"+{line}"] if name in _WITH_PLUS else []), str(path)]
+        return [*arguments, f"{path}:{line}"]
+    return [*arguments, *([f"+{line}"] if name in _WITH_PLUS else []), str(path)]
 
 
 def browser_command(environ: Mapping[str, str], address: str) -> list[str]:
-    """What opens an address in the operator's browser.
-
-    Raises ToolError where there is no such program, and for what is no address of the web.
-    """
+    """Return the command that opens a URL. Raises ToolError for a non-web URL or if no browser is available."""
     if not web_link(address):
         raise ToolError("this is no address that may be opened", hint="only plain https:// and http:// addresses are")
-    named = environ.get("BROWSER", "").split(os.pathsep)[0]
-    if named.strip():
-        words = _words(named)
-        rest = [each.replace("%s", address) for each in words[1:]]
-        return [_program(words[0], environ), *rest, *([] if "%s" in named else [address])]
-    found = next((path for path in (find_program(name, environ) for name in _OPENERS) if path is not None), None)
-    if found is None:
+    browser = environ.get("BROWSER", "").split(os.pathsep)[0]
+    if browser.strip():
+        argv = _words(browser)
+        rest = [argument.replace("%s", address) for argument in argv[1:]]
+        return [_program(argv[0], environ), *rest, *([] if "%s" in browser else [address])]
+    opener = next((path for path in (find_program(name, environ) for name in _OPENERS) if path is not None), None)
+    if opener is None:
         raise ToolError("no program opens a browser here", hint="copy the address instead, or set BROWSER")
-    return [str(found), address]
+    return [str(opener), address]
 
 
 def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int:
-    """Let a program have the terminal until it ends, and return its exit code. Raises ToolError. It blocks."""
+    """Run a program attached to the terminal and return its exit code. Raises ToolError."""
     try:
         return subprocess.run(command, env=_handed_on(environ), check=False).returncode
     except (OSError, ValueError) as error:
@@ -121,7 +122,7 @@ def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int
 
 
 def run_beside(command: Sequence[str], environ: Mapping[str, str]) -> None:
-    """Start a program that needs no terminal. Raises ToolError where it fails at once. It blocks for a moment."""
+    """Start a detached program and wait briefly. Raises ToolError if it fails in that time."""
     try:
         process = subprocess.Popen(
             command,
@@ -136,13 +137,13 @@ def run_beside(command: Sequence[str], environ: Mapping[str, str]) -> None:
     try:
         code = process.wait(_SOON)
     except subprocess.TimeoutExpired:
-        return  # a browser that runs on
+        return  # The browser is still running.
     if code:
         raise ToolError(f"{Path(command[0]).name} ended with {code}", hint="copy the address instead")
 
 
 def _handed_on(environ: Mapping[str, str]) -> dict[str, str]:
-    """The environment, but for folders of PATH that lead from the current one."""
+    """Return the environment without relative PATH entries."""
     return {**environ, "PATH": os.pathsep.join(search_path(environ))}
 
 

@@ -1,4 +1,4 @@
-"""The lock files of a whole tree of folders."""
+"""Search a directory tree for lock files."""
 
 from __future__ import annotations
 
@@ -15,30 +15,30 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.names import is_lock_file_name
 
 _CACHES: Final = frozenset({".terraform", ".terragrunt-cache"})
-"""Folders that hold what was fetched. A lock file in there is nobody's to keep, unless somebody tracks it."""
+"""Download caches. Lock files inside them are not part of the project unless Git tracks them."""
 _VERSION_CONTROL: Final = ".git"
 _LOOKED_INTO: Final = 200
-"""Folders that are looked into for a hint, the nearest first."""
+"""Limit on directories searched when suggesting a lock file."""
 
 
 class FoundLockFile(Struct, frozen=True, kw_only=True):
-    """A lock file, and the folder upwards, within the tree, that looks like the root of a repository."""
+    """A lock file and its apparent repository root within the searched tree."""
 
     path: Path
     repository: Path | None
-    """Of a file in a cache that around the cache: what was fetched may be a repository of its own."""
+    """For a file in a cache, the repository that contains the cache, since downloads may be repositories too."""
     cache: str = ""
-    """The name of the folder of fetched things that it lies in; empty when it lies in none."""
+    """The name of the enclosing cache directory, or empty."""
 
 
 class LinkedFolder(Struct, frozen=True, kw_only=True):
-    """A link to a folder, which is not followed. Those in a cache are not told."""
+    """A directory symlink that was not followed. Symlinks inside caches are not reported."""
 
     path: Path
 
 
 class UnreadableFolder(Struct, frozen=True, kw_only=True):
-    """A folder that could not be looked into, so that lock files in it are missing."""
+    """A directory that could not be listed and may contain lock files."""
 
     path: Path
     reason: str
@@ -51,49 +51,50 @@ class _Waiting(Struct, frozen=True):
 
 
 def files_below(top: Path) -> Iterator[FoundLockFile | LinkedFolder | UnreadableFolder]:
-    """The lock files in a folder and all below it, by path. It blocks.
+    """Yield the lock files under `top` in path order, regardless of their Git status. Performs blocking I/O.
 
-    Links to folders are not followed, so that no file comes twice and nothing outside comes at all; a link in the
-    place of a lock file is one. Whether a file is tracked or ignored by git is not asked here.
+    Directory symlinks are not followed, which avoids duplicates and files outside the tree. A lock file that is itself
+    a symlink is included.
     """
-    waiting = [_Waiting(top, None, "")]
-    while waiting:
-        here = waiting.pop()
+    pending = [_Waiting(top, None, "")]
+    while pending:
+        current = pending.pop()
         try:
-            with os.scandir(here.folder) as entries:
-                found = sorted(entries, key=lambda entry: entry.name)
+            with os.scandir(current.folder) as entries:
+                children = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
-            yield UnreadableFolder(path=here.folder, reason=error.strerror or "it cannot be opened")
+            yield UnreadableFolder(path=current.folder, reason=error.strerror or "it cannot be opened")
             continue
-        repository = here.repository
-        if not here.cache and any(entry.name == _VERSION_CONTROL for entry in found):
-            repository = here.folder
-        for entry in found:
+        repository = current.repository
+        if not current.cache and any(entry.name == _VERSION_CONTROL for entry in children):
+            repository = current.folder
+        for entry in children:
             if is_lock_file_name(entry.name):
-                yield FoundLockFile(path=here.folder / entry.name, repository=repository, cache=here.cache)
-        below = []
-        for entry in found:
+                yield FoundLockFile(path=current.folder / entry.name, repository=repository, cache=current.cache)
+        subdirectories = []
+        for entry in children:
             if entry.name == _VERSION_CONTROL:
                 continue
             if entry.is_dir(follow_symlinks=False):
-                cache = here.cache or (entry.name if entry.name in _CACHES else "")
-                below.append(_Waiting(here.folder / entry.name, repository, cache))
-            elif not here.cache and entry.is_symlink() and _leads_to_folder(entry):
-                yield LinkedFolder(path=here.folder / entry.name)
-        waiting += reversed(below)
+                cache = current.cache or (entry.name if entry.name in _CACHES else "")
+                subdirectories.append(_Waiting(current.folder / entry.name, repository, cache))
+            elif not current.cache and entry.is_symlink() and _leads_to_folder(entry):
+                yield LinkedFolder(path=current.folder / entry.name)
+        pending += reversed(subdirectories)
 
 
 def beside(path: Path) -> Iterator[Path]:
-    """What lies beside a lock file, or in a folder beside the one there, and passes for it on some disks. It blocks."""
-    folder = path if path.is_dir() else path.parent
+    """Yield sibling files whose names equal the lock file's on some filesystems. `path` may be its directory."""
+    directory = path if path.is_dir() else path.parent
     with contextlib.suppress(OSError, ValueError):
-        names = sorted(os.listdir(folder))  # noqa: PTH208 - the names alone
-        others = (folder / name for name in names if is_lock_file_name(name) and name != LOCK_FILE_NAME)
-        yield from (each for each in others if each != path and not _is_same(each, folder / LOCK_FILE_NAME))
+        names = sorted(os.listdir(directory))  # noqa: PTH208 - only names are needed
+        others = (directory / name for name in names if is_lock_file_name(name) and name != LOCK_FILE_NAME)
+        yield from (
+            sibling for sibling in others if sibling != path and not _is_same(sibling, directory / LOCK_FILE_NAME)
+        )
 
 
 def _is_same(one: Path, other: Path) -> bool:
-    """Whether this disk cannot tell the names apart."""
     try:
         return os.path.samestat(one.lstat(), other.lstat())
     except OSError:
@@ -101,18 +102,18 @@ def _is_same(one: Path, other: Path) -> bool:
 
 
 def first_below(top: Path) -> Path | None:
-    """One lock file below a folder that is no fetched thing, if one is found soon; None is no claim that none is."""
-    waiting = deque([top])
+    """Search a limited number of non-cache subdirectories for a lock file. None does not prove that there is none."""
+    pending = deque([top])
     for _ in range(_LOOKED_INTO):
-        if not waiting:
+        if not pending:
             return None
-        folder = waiting.popleft()
-        with contextlib.suppress(OSError), os.scandir(folder) as entries:
+        directory = pending.popleft()
+        with contextlib.suppress(OSError), os.scandir(directory) as entries:
             for entry in sorted(entries, key=lambda entry: entry.name):
-                if entry.name == LOCK_FILE_NAME and folder != top:
-                    return folder / entry.name
+                if entry.name == LOCK_FILE_NAME and directory != top:
+                    return directory / entry.name
                 if entry.name not in _CACHES and entry.name != _VERSION_CONTROL and entry.is_dir(follow_symlinks=False):
-                    waiting.append(folder / entry.name)
+                    pending.append(directory / entry.name)
     return None
 
 
@@ -120,4 +121,4 @@ def _leads_to_folder(link: os.DirEntry[str]) -> bool:
     try:
         return link.is_dir()
     except OSError:
-        return False  # a circle, or nothing that may be looked at
+        return False  # A symlink loop or a permission error.

@@ -1,8 +1,7 @@
-"""Writes the files that the operator names for what a command has to say, such as a report.
+"""Write reports and other output to user-specified paths.
 
-Whatever lies in a working tree may be the doing of the change that is under review: a link out of it, a second name of
-another file, a pipe. So nothing there is opened or followed: a new file takes over the name. Elsewhere the name is the
-operator's alone, and may well be a device or a pipe to another program.
+A change under review can plant a symlink, hard link or pipe in its working tree, so files there are replaced rather
+than opened. Other paths are trusted and may be devices or pipes.
 """
 
 from __future__ import annotations
@@ -16,14 +15,14 @@ from lockwarden.core.system.symlinks import link_of_a_tree, link_on_the_way, wor
 from lockwarden.core.values.errors import SaveError
 
 _OF_THE_SYSTEM: Final = (Path("/dev"), Path("/proc"))
-"""Where no change can put anything; `/dev/stdout` is a link there."""
+"""A change cannot write here, so symlinks such as `/dev/stdout` are safe."""
 
 
 def write_named_file(path: Path, data: bytes, *, what: str) -> None:
-    """Write a file whole; `what` is what it is called in sentences. The folder has to be there.
+    """Write a file in an existing directory. `description` identifies it in error messages.
 
-    In a working tree, and below the current folder when the name is relative, it replaces what is there. Raises
-    SaveError when that cannot be done, or when the way there leads through a link.
+    Paths in a working tree, and relative paths under the current directory, are replaced atomically. Raises SaveError
+    if writing fails or the path crosses an untrusted symlink.
     """
     try:
         _write(path, data)
@@ -46,22 +45,22 @@ class _LinkError(Exception):
 
 
 def _write(path: Path, data: bytes) -> None:
-    named = Path(os.path.abspath(path))  # noqa: PTH100 - `Path.absolute` keeps the dots
-    folder = Path(os.path.realpath(named.parent))
-    if all(any(top in (place, *place.parents) for top in _OF_THE_SYSTEM) for place in (named.parent, folder)):
-        named.write_bytes(data)
+    absolute = Path(os.path.abspath(path))  # noqa: PTH100 - `Path.absolute` does not collapse ".."
+    directory = Path(os.path.realpath(absolute.parent))
+    if all(any(top in (parent, *parent.parents) for top in _OF_THE_SYSTEM) for parent in (absolute.parent, directory)):
+        absolute.write_bytes(data)
         return
-    here = None if path.is_absolute() else Path.cwd()
-    if (link := link_on_the_way(path, top=here)) is not None:
+    cwd = None if path.is_absolute() else Path.cwd()
+    if (link := link_on_the_way(path, top=cwd)) is not None:
         raise _LinkError(link)
-    place = folder / named.name
-    if working_tree(named) is None and working_tree(place) is None and (here is None or here not in named.parents):
-        if (link := link_of_a_tree(named)) is not None:
+    target = directory / absolute.name
+    if working_tree(absolute) is None and working_tree(target) is None and (cwd is None or cwd not in absolute.parents):
+        if (link := link_of_a_tree(absolute)) is not None:
             raise _LinkError(link)
-        place = Path(os.path.realpath(named))
-        if working_tree(place) is None:
-            named.write_bytes(data)
+        target = Path(os.path.realpath(absolute))
+        if working_tree(target) is None:
+            absolute.write_bytes(data)
             return
-    with written_beside(place, data) as temporary:
-        temporary.replace(place)
-    sync_folder(place.parent)
+    with written_beside(target, data) as temporary:
+        temporary.replace(target)
+    sync_folder(target.parent)

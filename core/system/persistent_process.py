@@ -1,4 +1,4 @@
-"""Keeps a program running that answers one question after another: starting one for each takes longer."""
+"""A long-running subprocess that handles many requests, avoiding repeated startup costs."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from lockwarden.core.system.processes import NotStartedError, ProgramStoppedErro
 
 _CHUNK: Final = 1 << 16
 _GRACE: Final = 1.0
-"""Seconds that a program gets to end by itself once nothing comes any more."""
+"""Seconds to wait for the process to exit after it closes stdout."""
 
 
 class ProgramEndedError(Exception):
-    """The program has ended instead of answering."""
+    """The process exited without responding."""
 
     def __init__(self, exit_code: int, complaint: bytes) -> None:
         super().__init__(exit_code)
@@ -30,15 +30,15 @@ class ProgramEndedError(Exception):
 
 
 class KeptProgram:
-    """One program, for one question at a time. It ends with this value, and with this process, however that ends.
+    """A subprocess that handles one request at a time and does not outlive this object or its parent.
 
-    Whatever it raises, it has been ended with all that it started, and answers nothing more.
+    If a method raises, the process group has been killed and the object cannot be reused.
     """
 
     def __init__(
         self, command: Sequence[str], *, environ: Mapping[str, str], folder: Path | None, complaint_bytes: int
     ) -> None:
-        """Start it. Of what it says to people no more than `complaint_bytes` are kept. Raises NotStartedError."""
+        """Start the process, retaining at most `stderr_bytes` of error output. Raises NotStartedError."""
         try:
             process = subprocess.Popen(
                 command,
@@ -68,14 +68,14 @@ class KeptProgram:
         self._end = weakref.finalize(self, _end, process, self._selector)
 
     def ask(self, question: bytes, *, seconds: float) -> None:
-        """Ask; the answers then have so much time. The question is short enough for any pipe."""
+        """Send a request, which must fit in the pipe buffer, and set the response deadline."""
         self._deadline = time.monotonic() + seconds
         self._complaint.clear()
-        with contextlib.suppress(BrokenPipeError):  # reading tells why
+        with contextlib.suppress(BrokenPipeError):  # The next read reports the failure.
             self._input.write(question)
 
     def line(self, *, at_most: int) -> bytes:
-        """The next line of the answer, without its end. Raises ProgramEndedError and ProgramStoppedError."""
+        """Return the next line without its newline. Raises ProcessExitedError or ProcessLimitError."""
         searched = 0
         while (end := self._answer.find(b"\n", searched)) < 0:
             searched = len(self._answer)
@@ -88,10 +88,7 @@ class KeptProgram:
         return line
 
     def until(self, ending: bytes, *, at_most: int) -> bytes:
-        """All that comes before `ending`, behind which nothing comes any more, and which is left out.
-
-        Raises ProgramEndedError, and ProgramStoppedError also for more than so many bytes.
-        """
+        """Read until the output ends with `terminator` and return what precedes it. Raises like `read_line`."""
         while not self._answer.endswith(ending):
             if len(self._answer) > at_most + len(ending):
                 self._end()
@@ -103,18 +100,16 @@ class KeptProgram:
 
     @property
     def complaint(self) -> bytes:
-        """What it has said to people since it was asked."""
+        """Error output since the last request."""
         while any(not key.data for key, _ in self._selector.select(0)) and self._hear():
             pass
         return bytes(self._complaint)
 
     @property
     def ended(self) -> bool:
-        """Whether it answers nothing more."""
         return not self._end.alive
 
     def end(self) -> None:
-        """End it now."""
         self._end()
 
     def _more(self) -> None:
@@ -133,7 +128,7 @@ class KeptProgram:
             self._answer += chunk
 
     def _hear(self) -> bool:
-        """Take what it says to people; False when it says nothing more."""
+        """Read one chunk of error output. Return False at EOF."""
         assert self._process.stderr is not None  # noqa: S101
         chunk = os.read(self._process.stderr.fileno(), _CHUNK)
         if not chunk:
@@ -145,13 +140,13 @@ class KeptProgram:
     def _ended(self) -> ProgramEndedError:
         with contextlib.suppress(subprocess.TimeoutExpired):
             self._process.wait(_GRACE)
-        complaint, code = self.complaint, self._process.returncode
+        stderr, code = self.complaint, self._process.returncode
         self._end()
-        return ProgramEndedError(-signal.SIGKILL if code is None else code, complaint)
+        return ProgramEndedError(-signal.SIGKILL if code is None else code, stderr)
 
 
 def _end(process: subprocess.Popen[bytes], selector: selectors.BaseSelector) -> None:
-    """End a program that only waits for questions, with all that it started."""
+    """Kill the process group and close its pipes."""
     selector.close()
     if process.poll() is None:
         with contextlib.suppress(ProcessLookupError, PermissionError):

@@ -1,4 +1,4 @@
-"""Runs other programs with bounds: no shell, hardly any input, limited time and output."""
+"""Run subprocesses without a shell and with time and output limits."""
 
 from __future__ import annotations
 
@@ -18,23 +18,21 @@ from msgspec import Struct
 
 _CHUNK: Final = 1 << 16
 _GRACE: Final = 0.1
-"""Seconds that a program gets to end after it has closed its output, at least."""
+"""Minimum seconds to wait for a process to exit after it closes its output."""
 
 
 class Bounds(Struct, frozen=True, kw_only=True):
-    """What one run may take."""
+    """Resource limits for one subprocess."""
 
     seconds: float
     output_bytes: int
-    """Of what it prints."""
     complaint_bytes: int
-    """Of what it says to people."""
     cuts_complaint: bool = False
-    """Whether what it says beyond that is dropped; otherwise the run is ended."""
+    """Discard excess error output instead of killing the process."""
 
 
 class Ended(Struct, frozen=True, kw_only=True):
-    """How a run ended; what it printed may be a secret, so nothing here is ever shown as it is."""
+    """A process's exit status and output. The output may contain secrets, so `repr` omits it."""
 
     exit_code: int
     """Negative for a signal."""
@@ -46,41 +44,37 @@ class Ended(Struct, frozen=True, kw_only=True):
 
 
 def search_path(environ: Mapping[str, str], *, separator: str = os.pathsep) -> list[str]:
-    """The folders of PATH in which programs are looked for: absolute ones only.
-
-    A relative one, the current folder among them, leads into whatever was checked out there, and what lies in a
-    repository is never run.
-    """
-    return [each for each in environ.get("PATH", "").split(separator) if Path(each).is_absolute()]
+    """Return the absolute PATH entries. Relative ones could run a program from the checkout."""
+    return [entry for entry in environ.get("PATH", "").split(separator) if Path(entry).is_absolute()]
 
 
 def find_program(
     name: str, environ: Mapping[str, str], *, separator: str = os.pathsep, endings: Sequence[str] = ("",)
 ) -> Path | None:
-    """The first program of a name, with one of some endings, on the search path; None when there is none."""
-    folders = search_path(environ, separator=separator)
-    programs = (Path(folder, f"{name}{ending}") for folder in folders for ending in endings)
+    """Return the first matching executable on the search path, or None."""
+    directories = search_path(environ, separator=separator)
+    programs = (Path(directory, f"{name}{extension}") for directory in directories for extension in endings)
     return next((program for program in programs if os.access(program, os.X_OK) and program.is_file()), None)
 
 
 def temporary_folder() -> str:
-    """Where temporary files go, absolute: a program that works in another folder finds them too."""
-    return os.path.abspath(tempfile.gettempdir())  # noqa: PTH100 - links stay what they are
+    """Return the temporary directory as an absolute path, so that it is valid in any subprocess."""
+    return os.path.abspath(tempfile.gettempdir())  # noqa: PTH100 - keep symlinks
 
 
 class Stop(Enum):
-    """Why a program was not read to its end."""
+    """The limit that a process exceeded."""
 
     TIME = auto()
     SIZE = auto()
 
 
 class NotStartedError(Exception):
-    """The program cannot be started; the message says why, as far as the system does."""
+    """A process could not be started. The message is the OS error, if any."""
 
 
 class ProgramStoppedError(Exception):
-    """The program took more than it may, and was killed with all that it started."""
+    """A process exceeded a limit and its process group was killed."""
 
     def __init__(self, stop: Stop) -> None:
         super().__init__(stop)
@@ -88,20 +82,20 @@ class ProgramStoppedError(Exception):
 
 
 class Stream(Struct, frozen=True):
-    """One of a program's outputs, and how many bytes of it are read."""
+    """An output pipe and its size limit in bytes."""
 
     pipe: IO[bytes]
     limit: int
     cuts: bool = False
-    """Whether more is dropped; otherwise it is a reason to stop."""
+    """Discard excess output instead of stopping."""
 
 
 def run(
     command: Sequence[str], *, environ: Mapping[str, str], folder: Path | None, given: bytes, bounds: Bounds
 ) -> Ended:
-    """Run a program to its end; `given` is all its input, and short enough for any pipe. It blocks.
+    """Run a process to completion and return its result, whatever the exit code.
 
-    Any exit code is a result. Raises NotStartedError, and ProgramStoppedError where it takes more than its bounds.
+    `stdin` must fit in the pipe buffer. Raises NotStartedError or ProcessLimitError.
     """
     try:
         process = subprocess.Popen(
@@ -119,7 +113,7 @@ def run(
     with process:
         try:
             return _watched(process, given, bounds)
-        except BaseException:  # an interruption too: neither it nor what it started may outlive us
+        except BaseException:  # Leave no child processes behind, even on KeyboardInterrupt.
             _kill(process)
             raise
 
@@ -132,43 +126,43 @@ def _watched(process: subprocess.Popen[bytes], given: bytes, bounds: Bounds) -> 
         with contextlib.suppress(BrokenPipeError), process.stdin as stream:
             stream.write(given)
     output = Stream(process.stdout, bounds.output_bytes)
-    complaints = Stream(process.stderr, bounds.complaint_bytes, bounds.cuts_complaint)
-    (printed, complaint), stop = drained((output, complaints), deadline=deadline)
+    errors = Stream(process.stderr, bounds.complaint_bytes, bounds.cuts_complaint)
+    (stdout, stderr), stop = drained((output, errors), deadline=deadline)
     if stop is not None:
         raise ProgramStoppedError(stop)
     try:
         code = process.wait(max(deadline - time.monotonic(), _GRACE))
     except subprocess.TimeoutExpired as error:
         raise ProgramStoppedError(Stop.TIME) from error
-    return Ended(exit_code=code, printed=printed, complaint=complaint)
+    return Ended(exit_code=code, printed=stdout, complaint=stderr)
 
 
 def drained(streams: Sequence[Stream], *, deadline: float) -> tuple[list[bytes], Stop | None]:
-    """What comes out of the streams until all have ended, or until one is too long or the time is over; then why."""
-    gathered = [bytearray() for _ in streams]
+    """Read the streams until EOF or a limit. Return their contents and the exceeded limit, if any."""
+    buffers = [bytearray() for _ in streams]
     with selectors.DefaultSelector() as selector:
-        for place, stream in enumerate(streams):
-            selector.register(stream.pipe.fileno(), selectors.EVENT_READ, place)
+        for index, stream in enumerate(streams):
+            selector.register(stream.pipe.fileno(), selectors.EVENT_READ, index)
         while selector.get_map():
             remaining = deadline - time.monotonic()
             ready = selector.select(remaining) if remaining > 0 else []
             if not ready:
-                return [bytes(each) for each in gathered], Stop.TIME
+                return [bytes(data) for data in buffers], Stop.TIME
             for key, _ in ready:
-                stream, kept = streams[key.data], gathered[key.data]
+                stream, buffer = streams[key.data], buffers[key.data]
                 chunk = os.read(key.fd, _CHUNK)
                 if not chunk:
                     selector.unregister(key.fd)
-                kept += chunk
-                if len(kept) > stream.limit:
+                buffer += chunk
+                if len(buffer) > stream.limit:
                     if not stream.cuts:
-                        return [bytes(each) for each in gathered], Stop.SIZE
-                    del kept[stream.limit :]
-    return [bytes(each) for each in gathered], None
+                        return [bytes(data) for data in buffers], Stop.SIZE
+                    del buffer[stream.limit :]
+    return [bytes(data) for data in buffers], None
 
 
 def _kill(process: subprocess.Popen[bytes]) -> None:
-    """Kill a process that nobody has waited for yet, so that its number is still its own, with all that it started."""
+    """Kill the process group, unless the process was already reaped and its PID may have been reused."""
     if process.returncode is None:
         with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(process.pid, signal.SIGKILL)

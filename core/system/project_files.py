@@ -1,6 +1,6 @@
-"""Reads and saves Lockwarden's own files in a repository: the policy and the recorded approvals.
+"""Read and save the policy and approvals files in a repository.
 
-Whoever makes a pull request can put anything at their place: a link out of the repository, a pipe, a folder.
+A pull request can replace them with a symlink, a pipe or a directory.
 """
 
 from __future__ import annotations
@@ -28,13 +28,12 @@ def read_own_file(
     error: type[OwnFileError],
     follow_links: bool = False,
 ) -> bytes | None:
-    """The bytes of a regular file, `limit + 1` at most; None when there is none. It never waits.
+    """Read up to `limit + 1` bytes of a regular file, or return None if it is missing. Never blocks on a pipe.
 
-    Raises `error`, which calls the file `name`, when it is anything else, a link that is not to be followed included,
-    or cannot be read: then nobody knows what it says.
+    Raises `error`, with `name` as the path, for an unreadable file, a special file or a disallowed symlink.
     """
 
-    def refusal(message: str, hint: str) -> OwnFileError:
+    def build_error(message: str, hint: str) -> OwnFileError:
         return error(path=name, diagnostics=(Diagnostic(line=0, message=message, hint=hint),))
 
     try:
@@ -42,8 +41,8 @@ def read_own_file(
         try:
             mode = os.fstat(descriptor).st_mode
             if not stat.S_ISREG(mode):
-                what = "a folder" if stat.S_ISDIR(mode) else "not a regular file"
-                raise refusal(f"it is {what}", "put a plain file there")
+                description = "a folder" if stat.S_ISDIR(mode) else "not a regular file"
+                raise build_error(f"it is {description}", "put a plain file there")
             with open(descriptor, "rb", closefd=False) as file:
                 return file.read(limit + 1)
         finally:
@@ -52,19 +51,18 @@ def read_own_file(
         return None
     except OSError as problem:
         if problem.errno == errno.ELOOP:
-            what = "it is a symbolic link that leads in a circle" if follow_links else "it is a symbolic link"
-            raise refusal(what, "put the file itself there; a link could lead anywhere") from problem
-        raise refusal(f"it cannot be read: {reason_of(problem)}", "check that you may read it") from problem
+            description = "it is a symbolic link that leads in a circle" if follow_links else "it is a symbolic link"
+            raise build_error(description, "put the file itself there; a link could lead anywhere") from problem
+        raise build_error(f"it cannot be read: {reason_of(problem)}", "check that you may read it") from problem
     except ValueError as problem:
-        raise refusal("its name is not a path", "name a file") from problem
+        raise build_error("its name is not a path", "name a file") from problem
 
 
 def save_own_file(path: Path, data: bytes, *, expected: bytes | None) -> None:
-    """Replace what is at `path`, which must still be `expected`, by `data`; with None there must be nothing yet.
+    """Atomically write `data` if the file still contains `expected` (None means that it must not exist).
 
-    Links are neither followed nor replaced, in a working tree none on the way either. A crash leaves the old file, or
-    none, or the new one whole. Raises FileChangedError when something else is there, SaveError when it cannot be
-    written.
+    Symlinks are never followed or replaced, including parent directories in a working tree. Raises FileChangedError if
+    the contents differ, and SaveError if writing fails.
     """
     if (link := link_on_the_way(path)) is not None:
         raise SaveError(f"{link} is a symbolic link, and nothing is written through it", hint="make a folder of it")
@@ -88,13 +86,13 @@ def save_own_file(path: Path, data: bytes, *, expected: bytes | None) -> None:
 
 
 def _make(temporary: Path, path: Path) -> None:
-    """Give the file its name unless something has it. Raises FileExistsError, or another OSError."""
+    """Put the file at `path` without overwriting. Raises FileExistsError or another OSError."""
     try:
         os.link(temporary, path)
     except FileExistsError:
         raise
     except OSError:
-        # Some file systems know no second name for a file; then there is an instant in which a file can be lost.
+        # Fallback for filesystems without hard links. It can overwrite a file that is created concurrently.
         if os.path.lexists(path):
             raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), str(path)) from None
         temporary.rename(path)
@@ -102,14 +100,14 @@ def _make(temporary: Path, path: Path) -> None:
 
 def _expect(path: Path, expected: bytes | None) -> None:
     try:
-        found = read_own_file(path, name=str(path), limit=len(expected or b""), error=PolicyError)
+        actual = read_own_file(path, name=str(path), limit=len(expected or b""), error=PolicyError)
     except PolicyError as error:
         raise _changed(path, f"cannot be read any more: {error.diagnostics[0].message}") from error
-    if found == expected:
+    if actual == expected:
         return
     if expected is None:
         raise _changed(path, "is there now and was not before")
-    raise _changed(path, "was changed since it was read" if found is not None else "is gone")
+    raise _changed(path, "was changed since it was read" if actual is not None else "is gone")
 
 
 def _changed(path: Path, what: str) -> FileChangedError:
@@ -117,7 +115,7 @@ def _changed(path: Path, what: str) -> FileChangedError:
 
 
 def upwards(folder: Path, top: Path | None = None) -> Iterator[Path]:
-    """An absolute folder and those above it, up to `top`, or to the root of the file system."""
+    """Yield an absolute directory and its ancestors, up to `top` or the filesystem root."""
     for path in (folder, *folder.parents):
         yield path
         if path == top:
@@ -125,9 +123,10 @@ def upwards(folder: Path, top: Path | None = None) -> Iterator[Path]:
 
 
 def is_anothers(path: Path) -> bool:
-    """Whether what is there belongs to another user than the one who runs this or the superuser.
+    """Return whether the owner is neither the current user nor root.
 
-    Whoever may write to a folder above could have put it there. False where nothing is, or no system tells owners.
+    Anyone with write access to a parent directory could have planted such a file. Returns False if the path is missing
+    or the OS has no owner IDs.
     """
     if not hasattr(os, "geteuid"):
         return False

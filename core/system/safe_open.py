@@ -1,4 +1,4 @@
-"""How files are opened that somebody else may have put in their place: for reading alone, without waiting."""
+"""Open untrusted paths read-only without blocking."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ _NO_LINK: Final = getattr(os, "O_NOFOLLOW", 0)
 
 
 def open_to_read(path: Path | bytes, *, follow: bool) -> int:
-    """A descriptor of what lies at a path, which the caller closes. A pipe that nobody writes to is opened at once.
+    """Return a descriptor that the caller must close. Does not block on a pipe that has no writer.
 
-    It may be a folder or a device: whoever wants a file looks at the descriptor, not at the path. Without `follow` the
-    last name must not be a symbolic link. Raises OSError, and ValueError for what is no path.
+    It may refer to a directory or device, so check it with `fstat`. Unless `follow` is set, the last component must not
+    be a symlink. Raises OSError, or ValueError for an invalid path.
     """
     return os.open(path, _FLAGS if follow else _FLAGS | _NO_LINK)

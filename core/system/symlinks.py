@@ -1,7 +1,7 @@
-"""Where a name can lead that a change has in its hands: any folder of a working tree may have become a link.
+"""Detect symlinks that a change under review could have planted.
 
-Git brings links like files. Whoever makes a pull request can have `reports` or `reports/x.sarif` lead anywhere. A link
-of the operator's own, outside of any working tree, may well lead into one, and so to such a link.
+A pull request can make `reports` or `reports/x.sarif` point anywhere. The user's own symlink outside the working tree
+may also lead to such a link.
 """
 
 from __future__ import annotations
@@ -12,40 +12,40 @@ from pathlib import Path
 from typing import Final
 
 _MOST_LINKS: Final = 64
-"""Links that are followed one after another, more than any system follows."""
+"""Higher than any operating system's limit."""
 
 
 def working_tree(path: Path) -> Path | None:
-    """The uppermost folder, by the name of the path, that has a `.git`; None where there is none.
+    """Return the outermost lexical ancestor that contains `.git`, or None.
 
-    It is the uppermost one because a change can bring a `.git` of its own further down.
+    A nested `.git` is not used, because the change could have added it.
     """
-    folders = reversed(_named(path).parents)
-    return next((folder for folder in folders if os.path.lexists(folder / ".git")), None)
+    directories = reversed(_named(path).parents)
+    return next((directory for directory in directories if os.path.lexists(directory / ".git")), None)
 
 
 def link_on_the_way(path: Path, *, top: Path | None = None) -> Path | None:
-    """The first folder below the working tree's, or below `top`, that leads to `path` and is a symbolic link.
+    """Return the first symlinked parent of `path` below `top` or the working tree root.
 
-    Folders count by the name of the path, and by where links on the way lead.
+    Checks both the lexical parents and those reached through other symlinks.
     """
-    named = _named(path)
-    above = top if top is not None and top in named.parents else working_tree(path)
-    below = [folder for folder in reversed(named.parents) if above is not None and above in folder.parents]
-    by_name = next((folder for folder in below if os.path.islink(folder)), None)  # noqa: PTH114 - the method raises
-    return by_name or link_of_a_tree(path.parent)
+    absolute = _named(path)
+    root = top if top is not None and top in absolute.parents else working_tree(path)
+    parents = [directory for directory in reversed(absolute.parents) if root is not None and root in directory.parents]
+    lexical_link = next((directory for directory in parents if os.path.islink(directory)), None)  # noqa: PTH114 - pathlib may raise
+    return lexical_link or link_of_a_tree(path.parent)
 
 
 def link_of_a_tree(path: Path) -> Path | None:
-    """The first link that lies in a working tree among all places by way of which the system comes to `path`."""
-    for place, _ in way_to(os.path.join(Path.cwd(), path)):  # noqa: PTH118 - dots have to stay
-        if os.path.islink(place) and working_tree(Path(place)) is not None:  # noqa: PTH114
-            return Path(place)
+    """Return the first symlink inside a working tree that is encountered while resolving `path`."""
+    for step, _ in way_to(os.path.join(Path.cwd(), path)):  # noqa: PTH118 - preserve dot components
+        if os.path.islink(step) and working_tree(Path(step)) is not None:  # noqa: PTH114
+            return Path(step)
     return None
 
 
 def leads_out(path: Path) -> bool:
-    """Whether a path that lies in a working tree by its name is somewhere else."""
+    """Return whether a path inside a working tree resolves to a location outside it."""
     link = link_of_a_tree(path)
     trees = (working_tree(path), None if link is None else working_tree(link))
     real = Path(os.path.realpath(path))
@@ -53,37 +53,37 @@ def leads_out(path: Path) -> bool:
 
 
 def absolute_folder(text: str, directory: Path) -> Path:
-    """The folder as an absolute path; links are followed only where `..` asks for it."""
+    """Make a path absolute, resolving symlinks only if it contains `..`."""
     path = directory / text
-    # Unlike the method resolve, realpath takes a circle of links as it takes a folder that is not there.
+    # Unlike Path.resolve, realpath tolerates symlink loops.
     return Path(os.path.realpath(path)) if ".." in path.parts else path.absolute()
 
 
 def way_to(path: str) -> Iterator[tuple[str, list[str]]]:
-    """Every place that the system looks at on the way to an absolute path, and the names that are still ahead."""
-    ahead, at, links = path.split("/")[::-1], "/", 0
-    while ahead:
-        name = ahead.pop()
+    """Yield each location visited while resolving an absolute path, with the remaining components."""
+    remaining, current, links = path.split("/")[::-1], "/", 0
+    while remaining:
+        name = remaining.pop()
         if name in {"", "."}:
             continue
         if name == "..":
-            at = os.path.dirname(at)  # noqa: PTH120
+            current = os.path.dirname(current)  # noqa: PTH120
             continue
-        place = os.path.join(at, name)  # noqa: PTH118
-        yield place, [each for each in ahead[::-1] if each not in {"", "."}]
+        step = os.path.join(current, name)  # noqa: PTH118
+        yield step, [part for part in remaining[::-1] if part not in {"", "."}]
         try:
-            target = os.readlink(place)  # noqa: PTH115
+            target = os.readlink(step)  # noqa: PTH115
         except OSError:
-            at = place
+            current = step
             continue
         links += 1
         if links > _MOST_LINKS:
             return
         if target.startswith("/"):
-            at = "/"
-        ahead.extend(target.split("/")[::-1])
+            current = "/"
+        remaining.extend(target.split("/")[::-1])
 
 
 def _named(path: Path) -> Path:
-    """The path as it is called, from the root on; links in it are not looked at, and `..` takes a name away."""
-    return Path(os.path.abspath(path))  # noqa: PTH100 - `Path.absolute` keeps the dots
+    """Make a path absolute and collapse `..` without resolving symlinks."""
+    return Path(os.path.abspath(path))  # noqa: PTH100 - `Path.absolute` does not collapse ".."

@@ -1,4 +1,4 @@
-"""Walks through the folders below one that somebody else may have made: however deep they lie, none ends the walk."""
+"""Walk untrusted directory trees of any depth."""
 
 from __future__ import annotations
 
@@ -8,35 +8,34 @@ from pathlib import Path
 
 
 def _unsaid(_: OSError) -> None:
-    """Nothing is done about a folder that cannot be looked into."""
+    """Skip unreadable directories."""
 
 
 def walked(
     top: Path | str, *, unread: Callable[[OSError], object] = _unsaid
 ) -> Iterator[tuple[str, list[str], list[str]]]:
-    """Every folder from `top` down, with the names of the folders and of all else in it, as `os.walk` gives them.
+    """Like `os.walk`, but iterative, so that deep nesting cannot cause a RecursionError.
 
-    Links are not followed, and stand with what they lead to. Whoever takes names out of the folders, or sorts them,
-    decides where it goes on. `unread` hears of each folder that cannot be looked into. Python's own walk calls itself
-    for each folder within a folder, so that a thousand of them end it.
+    Symlinks are classified by their target but not followed. Modify the directory list in place to prune or reorder the
+    walk. `on_error` is called for each unreadable directory.
     """
-    waiting = [str(top)]
-    while waiting:
-        place = waiting.pop()
-        folders: list[str] = []
+    pending = [str(top)]
+    while pending:
+        current = pending.pop()
+        directories: list[str] = []
         others: list[str] = []
         links: set[str] = set()
         try:
-            with os.scandir(place) as entries:
+            with os.scandir(current) as entries:
                 for entry in entries:
-                    (folders if _is_folder(entry) else others).append(entry.name)
+                    (directories if _is_folder(entry) else others).append(entry.name)
                     if entry.is_symlink():
                         links.add(entry.name)
         except OSError as error:
             unread(error)
             continue
-        yield place, folders, others
-        waiting += (os.path.join(place, folder) for folder in reversed(folders) if folder not in links)  # noqa: PTH118
+        yield current, directories, others
+        pending += (os.path.join(current, directory) for directory in reversed(directories) if directory not in links)  # noqa: PTH118
 
 
 def _is_folder(entry: os.DirEntry[str]) -> bool:

@@ -1,4 +1,4 @@
-"""Puts other texts into a configuration file, in place; all else stays byte for byte."""
+"""Replace string literals in a configuration file, preserving all other bytes."""
 
 from __future__ import annotations
 
@@ -13,38 +13,38 @@ from lockwarden.core.values.errors import OwnFileEditError
 
 
 def read_body(text: str, *, in_json: bool) -> Body:
-    """What a file says in one form or the other. Raises UnreadableProblem."""
+    """Parse JSON or native HCL syntax. Raises UnreadableProblem."""
     return read_json(text) if in_json else read_native(text)
 
 
 def with_texts(text: str, texts: Mapping[Span, str], *, in_json: bool) -> str:
-    """The text of the file with other values for some of its constant texts; all else stays byte for byte.
+    """Replace string literals by span, then reparse the result to verify that nothing else changed.
 
-    The result is read again, and has to say the same as before, but for these. Raises OwnFileEditError when it would
-    not, and where no constant text stands at such a place. Raises UnreadableProblem for a file that cannot be read.
+    Raises OwnFileEditError if verification fails or a span is not a string literal, and UnreadableProblem if the input
+    cannot be parsed.
     """
     before = read_body(text, in_json=in_json)
-    edited = spliced(text, {span: _written(each, in_json=in_json) for span, each in texts.items()})
-    done: set[Span] = set()
-    wanted = _with(before, texts, done)
-    if done != texts.keys():
+    edited = spliced(text, {span: _written(value, in_json=in_json) for span, value in texts.items()})
+    applied: set[Span] = set()
+    expected = _with(before, texts, applied)
+    if applied != texts.keys():
         raise OwnFileEditError("no text stands where another should be written", hint="read it again")
     try:
         after = read_body(edited, in_json=in_json)
     except UnreadableProblem as problem:
         raise OwnFileEditError(f"the file could not be read any more: {problem}") from problem
-    if after != wanted:
+    if after != expected:
         raise OwnFileEditError("the file would not say exactly what it should")
     return edited
 
 
 def spliced(text: str, pieces: Mapping[Span, str]) -> str:
-    """The text with pieces in place of others, which do not overlap."""
-    found, at = [], 0
+    """Replace non-overlapping spans of the text."""
+    parts, position = [], 0
     for (begin, end), piece in sorted(pieces.items()):
-        found += [text[at:begin], piece]
-        at = end
-    return "".join([*found, text[at:]])
+        parts += [text[position:begin], piece]
+        position = end
+    return "".join([*parts, text[position:]])
 
 
 def _written(value: str, *, in_json: bool) -> str:

@@ -1,4 +1,4 @@
-"""The files of a configuration, wherever they are kept, and how much of them is read."""
+"""A storage-independent interface for reading configuration files, with size limits."""
 
 from __future__ import annotations
 
@@ -13,29 +13,27 @@ from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 
 
 class Limits(Struct, frozen=True, kw_only=True):
-    """How much of a configuration is read."""
+    """Limits on how much of a configuration is read."""
 
     modules: int = 500
     files: int = 5_000
     names: int = 50_000
-    """Names in one folder."""
+    """Entries per directory."""
     file_bytes: int = 2 * 1024 * 1024
     bytes: int = 16 * 1024 * 1024
-    """Of all files together."""
+    """Total size of all files."""
 
 
 class Folder(Struct, frozen=True, kw_only=True):
-    """What lies in one folder."""
-
     path: Path
-    """Without links."""
+    """With symlinks resolved."""
     names: tuple[str, ...]
     complete: bool
-    """Whether these are all names, and not only as many as the limit allows."""
+    """False if the listing was truncated at the limit."""
 
 
 def body_of(data: bytes, name: str) -> Body:
-    """What a configuration file of this name says. Raises UnreadableProblem."""
+    """Parse a file, choosing the syntax by its name. Raises UnreadableProblem."""
     try:
         text = data.decode()
     except UnicodeDecodeError as error:
@@ -44,21 +42,21 @@ def body_of(data: bytes, name: str) -> Body:
 
 
 class ConfigurationFiles(Protocol):
-    """The files inside of one folder, wherever they are kept."""
+    """Read access to the configuration files under a root directory."""
 
     @property
     def within(self) -> Path:
-        """The folder that all of them lie in."""
+        """The root directory."""
 
     def folder(self, path: Path) -> Folder | None:
-        """The names in a folder; None where there is none. Raises UnreadableProblem."""
+        """List a directory, or return None if it is missing. Raises UnreadableProblem."""
 
     def body(self, path: Path) -> Body | None:
-        """What a configuration file says; None for a folder. Raises UnreadableProblem."""
+        """Parse a file, or return None for a directory. Raises UnreadableProblem."""
 
 
 class Spending:
-    """Counts what has been read of a configuration, and stops at the limits."""
+    """Enforces the file count and size limits."""
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
@@ -66,15 +64,15 @@ class Spending:
         self._bytes = limits.bytes
 
     def count_file(self) -> None:
-        """Count one file more, before it is read. Raises UnreadableProblem for one too many."""
+        """Call before reading a file. Raises UnreadableProblem if there are too many."""
         self._files -= 1
         if self._files < 0:
             raise UnreadableProblem(f"there are more than {self._limits.files} files")
 
     def count_bytes(self, data: bytes) -> bytes:
-        """Count the bytes that were read of a file, and return them. Raises UnreadableProblem for too many.
+        """Count and return a file's contents. Raises UnreadableProblem if they exceed a limit.
 
-        Whoever reads may stop at one byte more than the limit of a file.
+        Callers need to read only one byte past the per-file limit.
         """
         if len(data) > self._limits.file_bytes:
             raise UnreadableProblem(f"it is larger than the limit of {self._limits.file_bytes} bytes")

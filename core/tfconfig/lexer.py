@@ -1,7 +1,7 @@
-"""The words of a configuration: a scanner for HCL native syntax that finds where everything ends.
+"""A lexer for native HCL syntax.
 
-It follows the scanner of HCL itself, whose texts hold expressions that hold texts again. Whatever it does not know is
-an error: what a configuration requires must not be missed because a text was taken to end elsewhere.
+It follows HCL's own scanner, including strings nested in interpolations. Unknown input is an error, because misjudging
+the end of a string could hide a provider requirement.
 """
 
 from __future__ import annotations
@@ -13,9 +13,8 @@ from typing import Final, NamedTuple
 from lockwarden.core.tfconfig.syntax import Span, UnreadableProblem
 
 MAX_DEPTH: Final = 64
-"""How deep blocks, brackets and texts in texts may be nested."""
+"""Nesting limit for blocks, brackets and interpolations."""
 MAX_WORDS: Final = 500_000
-"""Tokens of one file."""
 
 _TOKEN: Final = re.compile(
     r"""[ \t]*+(?:
@@ -40,13 +39,13 @@ _BYTE_ORDER_MARK: Final = "\ufeff"
 
 
 class ConfigTokenKind(StrEnum):
-    """What a token is."""
+    """Kinds of HCL token."""
 
     NEWLINE = "newline"
     TEXT = "text"
-    """A quoted text whose value is known."""
+    """A constant quoted string."""
     TEMPLATE = "template"
-    """A text with an expression in it, or one over several lines."""
+    """A string with interpolation, or a heredoc."""
     NAME = "name"
     NUMBER = "number"
     MARK = "mark"
@@ -55,26 +54,25 @@ class ConfigTokenKind(StrEnum):
 
 
 class ConfigToken(NamedTuple):
-    """One token; the value of a text, else its source."""
+    """A token. `value` is the decoded string for TEXT, otherwise the source text."""
 
     kind: ConfigTokenKind
     value: str
 
 
 class ConfigScanner:
-    """Hands out the tokens of a text. Every method may raise UnreadableProblem."""
+    """Splits source text into tokens. Any method may raise UnreadableProblem."""
 
     def __init__(self, text: str) -> None:
         self._text = text
         self._position = len(_BYTE_ORDER_MARK) if text.startswith(_BYTE_ORDER_MARK) else 0
         self._words = 0
         self._counted = (0, 1)
-        """A position whose line is known, and that line."""
+        """The last position whose line was computed, and that line."""
         self.last_text: Span | None = None
-        """Where the last text stands whose value is known."""
 
     def next(self, *, depth: int = 0) -> ConfigToken:
-        """The next token; END again and again at the end. A comment up to the end of its line is the line's end."""
+        """Return the next token, or END at the end of the input. A line comment is returned as NEWLINE."""
         self._words += 1
         if self._words > MAX_WORDS:
             raise self.problem(f"it has more than {MAX_WORDS} words")
@@ -82,9 +80,9 @@ class ConfigScanner:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
                 raise self.problem("it has a character that cannot stand there")
-            found = "heredoc" if match["heredoc"] else match.lastgroup or ""
+            kind = "heredoc" if match["heredoc"] else match.lastgroup or ""
             self._position = match.end()
-            match found:
+            match kind:
                 case "comment":
                     self._skip_comment()
                 case "quote":
@@ -92,21 +90,20 @@ class ConfigScanner:
                 case "heredoc":
                     return self._heredoc(match["anchor"], depth)
                 case _:
-                    return ConfigToken(ConfigTokenKind(found), match[found])
+                    return ConfigToken(ConfigTokenKind(kind), match[kind])
 
     def problem(self, message: str) -> UnreadableProblem:
-        """The problem with its line."""
         return UnreadableProblem(message, line=self.line)
 
     @property
     def line(self) -> int:
-        """The line of what comes behind the last token, which is that of its end."""
+        """The line on which the last token ends."""
         before, line = self._counted
         self._counted = (self._position, line + self._text.count("\n", before, self._position))
         return self._counted[1]
 
     def enter(self, depth: int) -> int:
-        """Note that what follows is nested so deep. Raises UnreadableProblem beyond the limit."""
+        """Return the next nesting depth. Raises UnreadableProblem past the limit."""
         if depth >= MAX_DEPTH:
             raise self.problem(f"it is nested more than {MAX_DEPTH} deep")
         return depth + 1
@@ -135,34 +132,34 @@ class ConfigScanner:
             self._skip_expression(depth)
 
     def _skip_expression(self, depth: int) -> None:
-        """Skip to behind the brace that closes the `${` or `%{` at this place."""
+        """Skip from `${` or `%{` past the matching closing brace."""
         self._position += 2
         inner, braces = self.enter(depth), 1
         while braces:
-            word = self.next(depth=inner)
-            if word.kind is ConfigTokenKind.END:
+            token = self.next(depth=inner)
+            if token.kind is ConfigTokenKind.END:
                 raise self.problem("an expression in a text never ends")
-            if word.kind is ConfigTokenKind.MARK:
-                braces += (word.value == "{") - (word.value == "}")
+            if token.kind is ConfigTokenKind.MARK:
+                braces += (token.value == "{") - (token.value == "}")
 
     def _heredoc(self, anchor: str, depth: int) -> ConfigToken:
-        """A text up to a line that has nothing but the anchor. What stands before that line's end stays to be read."""
-        line, whole = self._position, True
+        """Scan through the closing anchor, leaving its newline unread."""
+        line_start, is_literal_line = self._position, True
         while True:
             piece = _IN_HEREDOC.match(self._text, self._position)
             if piece is None:
                 if not self._text.startswith(("${", "%{"), self._position):
                     raise self.problem(f"the text up to “{anchor}” never ends")
-                whole = False
+                is_literal_line = False
                 self._skip_expression(depth)
                 continue
             if piece[0] == "\n":
-                content = self._text[line : self._position]
-                if whole and content.strip() == anchor:
+                content = self._text[line_start : self._position]
+                if is_literal_line and content.strip() == anchor:
                     if content.strip(" \t\r") != anchor:
                         raise self.problem(f"it is not plain where the text up to “{anchor}” ends")
                     return ConfigToken(ConfigTokenKind.TEMPLATE, "")
-                line, whole = piece.end(), True
+                line_start, is_literal_line = piece.end(), True
             self._position = piece.end()
 
     def _unescaped(self, source: str) -> str:

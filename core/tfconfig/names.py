@@ -1,4 +1,4 @@
-"""The names of configuration files: which a client reads, and what a name makes of a file."""
+"""Classify configuration files by name."""
 
 from __future__ import annotations
 
@@ -17,48 +17,45 @@ _ENDINGS: Final = (
     ".tofutest.hcl",
     ".tofutest.json",
 )
-"""What the names of configuration files end with."""
 
 
 def chosen_names(names: Iterable[str], client: Client) -> list[str]:
-    """The names of configuration files that a client reads, in order.
+    """Return the sorted filenames that a client reads.
 
-    OpenTofu reads `x.tofu` instead of `x.tf` where both are there. Terraform does not know `.tofu`. Both pass over
-    hidden files, and over the backups that editors leave.
+    OpenTofu prefers `x.tofu` to `x.tf`, and Terraform ignores `.tofu` files. Both skip hidden files and editor backups.
     """
-    ours = {name for name in names if is_configuration(name)}
+    candidates = {name for name in names if is_configuration(name)}
     if client is Client.TERRAFORM:
-        return sorted(each for each in ours if ".tofu" not in _ending(each))
-    return sorted(each for each in ours if _in_place_of(each) not in ours)
+        return sorted(name for name in candidates if ".tofu" not in _ending(name))
+    return sorted(name for name in candidates if _in_place_of(name) not in candidates)
 
 
 def is_configuration(name: str) -> bool:
-    """Whether some client reads files of this name."""
+    """Return whether Terraform or OpenTofu reads a file with this name."""
     ignored = name.startswith(".") or name.endswith("~") or (name.startswith("#") and name.endswith("#"))
     return not ignored and _ending(name) != ""
 
 
 def _in_place_of(name: str) -> str:
-    """The name of the `.tofu` file that OpenTofu would read instead of this one."""
-    ending = _ending(name)
-    return f"{name.removesuffix(ending)}{ending.replace('.tf', '.tofu', 1)}" if ".tofu" not in ending else ""
+    """Return the `.tofu` filename that would take precedence over this one."""
+    extension = _ending(name)
+    return f"{name.removesuffix(extension)}{extension.replace('.tf', '.tofu', 1)}" if ".tofu" not in extension else ""
 
 
 def _ending(name: str) -> str:
-    return max((ending for ending in _ENDINGS if name.endswith(ending) and name != ending), key=len, default="")
+    return max(
+        (extension for extension in _ENDINGS if name.endswith(extension) and name != extension), key=len, default=""
+    )
 
 
 def is_test(name: str) -> bool:
-    """Whether a configuration file of this name holds tests."""
     return "test" in _ending(name)
 
 
 def is_override(name: str) -> bool:
-    """Whether a configuration file of this name replaces what others say."""
     stem = name.removesuffix(_ending(name))
     return stem == "override" or stem.endswith("_override")
 
 
 def is_json(name: str) -> bool:
-    """Whether a configuration file of this name is written in JSON."""
     return name.endswith(".json")

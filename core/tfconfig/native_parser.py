@@ -1,7 +1,7 @@
-"""Reads a configuration in HCL native syntax: its blocks, and those of its values that are constant.
+"""Parse the blocks and constant values of a native HCL configuration.
 
-Of an expression that is not constant only the end is found, by its brackets; what it says is not checked. So a client
-may refuse a file that is read here. It never finds other blocks or attributes in it.
+Other expressions are skipped by matching brackets and are not validated. A client may therefore reject a file that
+parses here, but it never finds different blocks or attributes.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ _CLOSES: Final = frozenset(_CLOSING.values())
 
 
 def read_native(text: str) -> Body:
-    """The top of a file. Raises UnreadableProblem."""
+    """Return the file's top-level body. Raises UnreadableProblem."""
     return _Reader(ConfigScanner(text)).whole()
 
 
 class _Reader:
-    """A place in the text that moves from token to token."""
+    """A recursive descent parser with one token of lookahead."""
 
     def __init__(self, scanner: ConfigScanner) -> None:
         self._scanner = scanner
@@ -35,7 +35,7 @@ class _Reader:
         return body
 
     def _body(self, depth: int) -> Body:
-        """Everything up to a closing brace or the end."""
+        """Parse up to a closing brace or the end of the file."""
         attributes: list[Attribute] = []
         blocks: list[Block] = []
         while True:
@@ -71,27 +71,27 @@ class _Reader:
         return Block(name, tuple(labels), body, line)
 
     def _expression(self, depth: int) -> Iterator[ConfigToken]:
-        """The tokens behind the equals sign, up to the end of the line outside of all brackets."""
-        waiting: list[str] = []
+        """Yield the tokens after `=`, up to the first newline outside brackets."""
+        closers: list[str] = []
         while True:
             self._advance()
-            word = self._word
-            if not waiting and (
-                word.kind in {ConfigTokenKind.NEWLINE, ConfigTokenKind.END} or word == (ConfigTokenKind.MARK, "}")
+            token = self._word
+            if not closers and (
+                token.kind in {ConfigTokenKind.NEWLINE, ConfigTokenKind.END} or token == (ConfigTokenKind.MARK, "}")
             ):
                 return
-            if word.kind is ConfigTokenKind.END:
+            if token.kind is ConfigTokenKind.END:
                 raise self._scanner.problem("a bracket never closes")
-            if word.kind is ConfigTokenKind.MARK and word.value in _CLOSING:
-                waiting.append(_CLOSING[word.value])
-                self._scanner.enter(depth + len(waiting))
+            if token.kind is ConfigTokenKind.MARK and token.value in _CLOSING:
+                closers.append(_CLOSING[token.value])
+                self._scanner.enter(depth + len(closers))
             elif (
-                word.kind is ConfigTokenKind.MARK
-                and word.value in _CLOSES
-                and (not waiting or waiting.pop() != word.value)
+                token.kind is ConfigTokenKind.MARK
+                and token.value in _CLOSES
+                and (not closers or closers.pop() != token.value)
             ):
                 raise self._scanner.problem("brackets do not match")
-            yield word
+            yield token
 
     def _advance(self) -> None:
         self._word = self._scanner.next()
@@ -104,7 +104,7 @@ class _Reader:
 
 
 def constant(words: Sequence[ConfigToken]) -> Value:
-    """The value of an expression whose brackets match; `COMPUTED` where it is not constant."""
+    """Evaluate an expression with balanced brackets. Return `COMPUTED` if it is not constant."""
     if len(words) == 1 and words[0].kind is ConfigTokenKind.TEXT:
         return Text(words[0].value)
     if (
@@ -127,27 +127,33 @@ def _leading_names(words: Sequence[ConfigToken]) -> Iterator[str]:
 
 
 def _table(words: Sequence[ConfigToken]) -> Value:
-    """An object constructor; anything else that begins with a brace is computed."""
+    """Parse an object constructor. Any other expression that starts with a brace is `COMPUTED`."""
     entries: list[tuple[str | None, Value]] = []
     entry: list[ConfigToken] = []
     depth = 0
-    for place, word in enumerate(words):
-        opens = word.kind is ConfigTokenKind.MARK and word.value in _CLOSING
-        closes = word.kind is ConfigTokenKind.MARK and word.value in _CLOSES
+    for index, token in enumerate(words):
+        opens = token.kind is ConfigTokenKind.MARK and token.value in _CLOSING
+        closes = token.kind is ConfigTokenKind.MARK and token.value in _CLOSES
         depth += opens - closes
-        if (depth == 1 and (word.kind is ConfigTokenKind.NEWLINE or word == (ConfigTokenKind.MARK, ","))) or depth == 0:
+        if (
+            depth == 1 and (token.kind is ConfigTokenKind.NEWLINE or token == (ConfigTokenKind.MARK, ","))
+        ) or depth == 0:
             if entry:
                 entries.append(_entry(entry))
             entry = []
-            if depth == 0 and place != len(words) - 1:
+            if depth == 0 and index != len(words) - 1:
                 return COMPUTED
-        elif place:
-            entry.append(word)
+        elif index:
+            entry.append(token)
     return Table(tuple(entries))
 
 
 def _entry(words: Sequence[ConfigToken]) -> tuple[str | None, Value]:
-    named = words[0].kind in {ConfigTokenKind.NAME, ConfigTokenKind.TEXT}
-    if named and len(words) > 2 and words[1] in {(ConfigTokenKind.MARK, "="), (ConfigTokenKind.OPERATOR, ":")}:
+    has_constant_key = words[0].kind in {ConfigTokenKind.NAME, ConfigTokenKind.TEXT}
+    if (
+        has_constant_key
+        and len(words) > 2
+        and words[1] in {(ConfigTokenKind.MARK, "="), (ConfigTokenKind.OPERATOR, ":")}
+    ):
         return words[0].value, constant(words[2:])
     return None, COMPUTED

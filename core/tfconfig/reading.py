@@ -1,7 +1,7 @@
-"""Reads the configuration of a root module, with the local modules that it calls.
+"""Collect the provider requirements of a root module and its local modules.
 
-What lies outside of the repository, is missing, too large or too much, or cannot be read, makes the answer open, never
-smaller.
+A file that is missing, unreadable, over a limit or outside the repository marks the result as incomplete. It is never
+silently omitted.
 """
 
 from __future__ import annotations
@@ -18,23 +18,23 @@ from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values.clients import Client
 
 TESTS: Final = "tests"
-"""The folder of a root module that holds its tests, beside those in the module itself."""
+"""The test directory. Tests may also be in the root module itself."""
 _GENERATORS: Final = frozenset({"terragrunt.hcl", "terragrunt.hcl.json", "terragrunt.stack.hcl"})
-"""Files of a program that writes more configuration beside what is there, just before a client runs."""
+"""Files that indicate configuration is generated just before Terraform or OpenTofu runs."""
 _OF_OTHER_COMMANDS: Final = (".tfquery.hcl", ".tfcomponent.hcl", ".tfcomponent.json", ".tfstack.hcl", ".tfstack.json")
-"""What the names of files end with that only some versions of a client read, as queries or stacks."""
+"""Files that only some client versions read."""
 
 
 def required_in(folder: Path, files: ConfigurationFiles, *, client: Client, limits: Limits) -> Required:
-    """What the root module in a folder requires, by the rules of one client. It raises nothing.
+    """Return a root module's provider requirements under a client's rules. Never raises.
 
-    The folder is absolute and without links.
+    `directory` must be an absolute path without symlinks.
     """
     return _Walk(files, client, limits).from_root(folder)
 
 
 class _Walk:
-    """One walk over a root module and all that it calls."""
+    """Traverses a root module and the local modules it calls."""
 
     def __init__(self, files: ConfigurationFiles, client: Client, limits: Limits) -> None:
         self._within = files.within
@@ -43,65 +43,67 @@ class _Walk:
         self._files = files
 
     def from_root(self, root: Path) -> Required:
-        waiting, seen = [root], {root}
+        pending, seen = [root], {root}
         requirements: set[ProviderRequirement] = set()
-        open_: list[str] = []
-        found = False
-        while waiting:
-            folder = waiting.pop()
-            module = self._module(folder, root=folder == root)
+        gaps: list[str] = []
+        has_configuration = False
+        while pending:
+            directory = pending.pop()
+            module = self._module(directory, root=directory == root)
             if module is None:
-                if folder != root:
-                    open_.append(f"the module {self._shown(folder)} is missing, or has no configuration")
+                if directory != root:
+                    gaps.append(f"the module {self._shown(directory)} is missing, or has no configuration")
                 continue
-            found = found or folder == root
+            has_configuration = has_configuration or directory == root
             requirements |= module.requirements
-            open_ += [f"{self._shown(folder)}: {each}" for each in module.open]
+            gaps += [f"{self._shown(directory)}: {gap}" for gap in module.open]
             for source in module.calls:
-                called = Path(os.path.normpath(folder / source.replace("\\", "/")))
+                called = Path(os.path.normpath(directory / source.replace("\\", "/")))
                 if called not in seen:
                     seen.add(called)
-                    waiting.append(called)
+                    pending.append(called)
             if len(seen) > self._limits.modules:
-                open_.append(f"it has more than {self._limits.modules} modules")
+                gaps.append(f"it has more than {self._limits.modules} modules")
                 break
-        return Required(requirements=frozenset(requirements), open=tuple(dict.fromkeys(open_)), found=found)
+        return Required(requirements=frozenset(requirements), open=tuple(dict.fromkeys(gaps)), found=has_configuration)
 
     def _module(self, folder: Path, *, root: bool) -> Module | None:
-        """What one folder says; None when it has no configuration."""
-        open_: list[str] = []
-        files = list(self._read_all(folder, open_, tests=root))
+        """Read the module in a directory, or return None if it has no configuration."""
+        gaps: list[str] = []
+        files = list(self._read_all(folder, gaps, tests=root))
         if root:
-            files += self._read_all(folder / TESTS, open_, tests=True, only_tests=True)
-        if not files and not open_:
+            files += self._read_all(folder / TESTS, gaps, tests=True, only_tests=True)
+        if not files and not gaps:
             return None
         module = module_of(files)
-        return Module(requirements=module.requirements, calls=module.calls, open=(*module.open, *open_))
+        return Module(requirements=module.requirements, calls=module.calls, open=(*module.open, *gaps))
 
     def _read_all(
         self, folder: Path, open_: list[str], *, tests: bool, only_tests: bool = False
     ) -> Iterator[SourceFile]:
         try:
-            found = self._files.folder(folder)
+            listing = self._files.folder(folder)
         except UnreadableProblem as problem:
             open_.append(str(problem))
             return
-        if found is None:
+        if listing is None:
             return
-        if not found.complete:
+        if not listing.complete:
             open_.append(f"{folder.name} has more than {self._limits.names} names")
-        if tests and not _GENERATORS.isdisjoint(found.names):
+        if tests and not _GENERATORS.isdisjoint(listing.names):
             open_.append("Terragrunt may add to it")
         if tests:
-            open_ += [f"{each} may require more" for each in sorted(found.names) if each.endswith(_OF_OTHER_COMMANDS)][
-                :1
-            ]
-        for name in chosen_names(found.names, self._client):
+            open_ += [
+                f"{filename} may require more"
+                for filename in sorted(listing.names)
+                if filename.endswith(_OF_OTHER_COMMANDS)
+            ][:1]
+        for name in chosen_names(listing.names, self._client):
             test = is_test(name)
             if (test and not tests) or (only_tests and not test):
                 continue
             try:
-                body = self._files.body(found.path / name)
+                body = self._files.body(listing.path / name)
                 if body is not None:
                     yield SourceFile(body=body, override=is_override(name), test=test)
             except UnreadableProblem as problem:

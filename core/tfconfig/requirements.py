@@ -1,4 +1,4 @@
-"""What the files of one module require: providers, by the clients' rules, and the modules that it calls."""
+"""Determine the providers that a module requires and the modules that it calls."""
 
 from __future__ import annotations
 
@@ -15,62 +15,61 @@ from lockwarden.core.values.errors import InvalidAddressError, InvalidVersionErr
 from lockwarden.core.values.source_redaction import redacted_source
 
 _IN_THE_CLIENT: Final = "terraform"
-"""The local name of the provider that is part of the client, unless the configuration gives it another meaning."""
+"""The built-in provider's local name, unless the configuration redeclares it."""
 _USING: Final = ("resource", "data", "ephemeral", "action", "list")
-"""Blocks whose type begins with the local name of a provider."""
+"""Blocks whose first label starts with a provider's local name."""
 _LOCAL: Final = ("./", "../", ".\\", "..\\")
 
 
 class ProviderRequirement(Struct, frozen=True, kw_only=True):
-    """One provider that is required. An address without a host is that of each client's own registry."""
+    """A required provider. A source without a host has one address per default registry."""
 
     addresses: frozenset[ProviderAddress]
     constraints: frozenset[str] | None = frozenset()
-    """The versions that are asked for, as they are written; None where one is computed."""
+    """Version constraints as written, or None if any is not a constant."""
 
     @property
     def any_host(self) -> bool:
-        """Whether the configuration leaves the host to the client."""
         return len(self.addresses) > 1
 
 
 class Required(Struct, frozen=True, kw_only=True):
-    """What a configuration requires."""
+    """The provider requirements of a whole configuration."""
 
     requirements: frozenset[ProviderRequirement] = frozenset()
     open: tuple[str, ...] = ()
-    """Why it may require more; clauses."""
+    """Reasons why the requirements may be incomplete."""
     found: bool = False
-    """Whether the root module has any configuration at all."""
 
     def requires(self, address: ProviderAddress) -> bool:
-        """Whether a provider is required. Where the configuration names no host, either client's own registry counts.
+        """Return whether a provider is required. A source without a host matches either default registry.
 
-        That it is not required is certain only where nothing is `open`.
+        False is conclusive only if there are no `gaps`.
         """
         return any(address in requirement.addresses for requirement in self.requirements)
 
     def constraints_on(self, address: ProviderAddress) -> str | None:
-        """What is asked of a provider's version, as a lock file records it; empty for nothing.
+        """Return a provider's version constraints in lock file format, or an empty string if it has none.
 
-        None where it cannot be told: the provider is not required, a constraint is computed or malformed, or more may
-        be required than was read.
+        Returns None if the provider is not required, a constraint is computed or invalid, or there are `gaps`.
         """
-        found = [requirement.constraints for requirement in self.requirements if address in requirement.addresses]
-        if not found or not self.found or self.open:
+        constraint_sets = [
+            requirement.constraints for requirement in self.requirements if address in requirement.addresses
+        ]
+        if not constraint_sets or not self.found or self.open:
             return None
         texts: set[str] = set()
-        for each in found:
-            if each is None:
+        for constraints in constraint_sets:
+            if constraints is None:
                 return None
-            texts |= each
+            texts |= constraints
         try:
             return str(VersionConstraints.parse(", ".join(sorted(texts))))
         except InvalidVersionError:
             return None
 
     def leaves_host_open(self, address: ProviderAddress) -> bool:
-        """Whether the provider is required only by addresses that leave the host to the client."""
+        """Return whether every source address for the provider omits the host."""
         return all(requirement.any_host for requirement in self.requirements if address in requirement.addresses)
 
 
@@ -78,96 +77,101 @@ NOTHING_REQUIRED: Final = Required()
 
 
 class SourceFile(Struct, frozen=True, kw_only=True):
-    """One file of a module, as it was read."""
+    """A parsed file of a module."""
 
     body: Body
     override: bool = False
-    """Whether its name makes it replace what the others say."""
     test: bool = False
-    """Whether it holds tests, which the clients install for as well."""
+    """Whether this is a test file. `init` also installs the providers that tests need."""
 
 
 class Module(Struct, frozen=True, kw_only=True):
-    """What one module requires by itself."""
+    """A module's direct requirements."""
 
     requirements: frozenset[ProviderRequirement]
     calls: tuple[str, ...]
-    """Where the local modules lie that it calls, relative to it."""
+    """Relative paths of the local modules it calls."""
     open: tuple[str, ...]
-    """Why it may require more than that; clauses."""
+    """Reasons why the requirements may be incomplete."""
 
 
 def module_of(files: Iterable[SourceFile]) -> Module:
-    """What the files of one folder say together."""
-    everything = tuple(files)
-    open_: list[str] = []
+    """Merge the files of one directory into a module."""
+    all_files = tuple(files)
+    gaps: list[str] = []
     declared: dict[str, set[str]] = {}
-    asked: dict[str, set[str | None]] = {}
-    for replacing in (False, True):
-        for file in everything:
-            if file.override is replacing and not file.test:
+    constraints: dict[str, set[str | None]] = {}
+    for is_override in (False, True):
+        for file in all_files:
+            if file.override is is_override and not file.test:
                 versions = _versions(file.body)
-                for name, sources in _declared(file.body, open_).items():
-                    declared[name] = sources if replacing else declared.get(name, set()) | sources
-                    asked[name] = versions.get(name, set()) | (set() if replacing else asked.get(name, set()))
-    for file in everything:
+                for name, sources in _declared(file.body, gaps).items():
+                    declared[name] = sources if is_override else declared.get(name, set()) | sources
+                    constraints[name] = versions.get(name, set()) | (
+                        set() if is_override else constraints.get(name, set())
+                    )
+    for file in all_files:
         for name, version in () if file.test else _of_provider_blocks(file.body):
-            asked.setdefault(name, set()).add(version)
+            constraints.setdefault(name, set()).add(version)
     by_source: dict[str, set[str | None]] = {}
-    names = {name for file in everything for name in (_used_by_tests(file.body) if file.test else _used(file.body))}
+    names = {name for file in all_files for name in (_used_by_tests(file.body) if file.test else _used(file.body))}
     implied = {name: {name} for name in names if name not in declared and name != _IN_THE_CLIENT}
     for name, sources in (declared | implied).items():
         for source in sources:
-            by_source.setdefault(source, set()).update(asked.get(name, set()))
+            by_source.setdefault(source, set()).update(constraints.get(name, set()))
     requirements = frozenset(
         requirement
         for source in sorted(by_source)
-        if (requirement := _requirement(source, by_source[source], open_)) is not None
+        if (requirement := _requirement(source, by_source[source], gaps)) is not None
     )
-    found = tuple(each for file in everything for each in _calls(file))
-    calls = tuple(dict.fromkeys(each for each in found if each is not None and each.startswith(_LOCAL)))
-    if any(each is None for each in found):
-        open_.append("it calls a module whose source is computed or missing")
-    elsewhere = sorted({each for each in found if each is not None and not each.startswith(_LOCAL)})
-    if elsewhere:
-        more = f" and {len(elsewhere) - 1} more" if len(elsewhere) > 1 else ""
-        open_.append(f"it calls the module {redacted_source(elsewhere[0])}{more} from elsewhere")
-    return Module(requirements=requirements, calls=calls, open=tuple(dict.fromkeys(open_)))
+    module_sources = tuple(call for file in all_files for call in _calls(file))
+    calls = tuple(dict.fromkeys(call for call in module_sources if call is not None and call.startswith(_LOCAL)))
+    if any(call is None for call in module_sources):
+        gaps.append("it calls a module whose source is computed or missing")
+    remote_sources = sorted({call for call in module_sources if call is not None and not call.startswith(_LOCAL)})
+    if remote_sources:
+        more = f" and {len(remote_sources) - 1} more" if len(remote_sources) > 1 else ""
+        gaps.append(f"it calls the module {redacted_source(remote_sources[0])}{more} from elsewhere")
+    return Module(requirements=requirements, calls=calls, open=tuple(dict.fromkeys(gaps)))
 
 
 def _declared(body: Body, open_: list[str]) -> dict[str, set[str]]:
-    """The sources that one file declares, by local name; a declaration without one is `hashicorp/NAME`."""
-    found: dict[str, set[str]] = {}
-    blocks = (each for terraform in body.of_type("terraform") for each in terraform.body.of_type("required_providers"))
+    """Return a file's provider sources by local name. A missing `source` implies `hashicorp/NAME`."""
+    by_name: dict[str, set[str]] = {}
+    blocks = (
+        inner for terraform in body.of_type("terraform") for inner in terraform.body.of_type("required_providers")
+    )
     for block in blocks:
         for attribute in block.body.attributes:
             name = attribute.name.lower()
             sources = _sources(name, attribute.value)
             if sources is None:
                 open_.append(f"the source of the provider {name} is computed")
-            found.setdefault(name, set()).update(sources or ())
-    return found
+            by_name.setdefault(name, set()).update(sources or ())
+    return by_name
 
 
 def _versions(body: Body) -> dict[str, set[str | None]]:
-    """The versions that one file asks for in its declarations, by local name; None for one that is computed."""
-    found: dict[str, set[str | None]] = {}
-    blocks = (each for terraform in body.of_type("terraform") for each in terraform.body.of_type("required_providers"))
+    """Return a file's version constraints by local name, with None for a computed one."""
+    by_name: dict[str, set[str | None]] = {}
+    blocks = (
+        inner for terraform in body.of_type("terraform") for inner in terraform.body.of_type("required_providers")
+    )
     for block in blocks:
         for attribute in block.body.attributes:
-            said = found.setdefault(attribute.name.lower(), set())
+            versions = by_name.setdefault(attribute.name.lower(), set())
             if isinstance(attribute.value, Table):
-                said.update(_text(each) for key, each in attribute.value.entries if key == "version")
+                versions.update(_text(value) for key, value in attribute.value.entries if key == "version")
             else:
-                said.add(_text(attribute.value))
-    return found
+                versions.add(_text(attribute.value))
+    return by_name
 
 
 def _of_provider_blocks(body: Body) -> Iterator[tuple[str, str | None]]:
-    """The versions that blocks of providers ask for, as very old configurations do."""
+    """Yield the deprecated `version` arguments of `provider` blocks."""
     for block in body.of_type("provider"):
         for name in block.labels[:1]:
-            yield from ((name.lower(), _text(each)) for each in block.body.values("version"))
+            yield from ((name.lower(), _text(value)) for value in block.body.values("version"))
 
 
 def _text(value: Value) -> str | None:
@@ -175,31 +179,31 @@ def _text(value: Value) -> str | None:
 
 
 def _sources(name: str, value: Value) -> set[str] | None:
-    """None when it cannot be told."""
+    """Return the sources in a `required_providers` entry, or None if any is not a constant."""
     if isinstance(value, Text):
-        return {name}  # nothing but a version
+        return {name}  # The legacy syntax has only a version.
     if not isinstance(value, Table) or any(key is None for key, _ in value.entries):
         return None
-    said = [each for key, each in value.entries if key == "source"]
-    sources = {each.value for each in said if isinstance(each, Text)}
-    return None if len(sources) < len(set(said)) else sources or {name}
+    values = [source for key, source in value.entries if key == "source"]
+    sources = {source.value for source in values if isinstance(source, Text)}
+    return None if len(sources) < len(set(values)) else sources or {name}
 
 
 def _used(body: Body) -> Iterator[str]:
-    """The local names of the providers that blocks need, declared or not."""
+    """Yield the local names of the providers that blocks use, whether declared or not."""
     for block in body.of_type("provider"):
         yield from (label.lower() for label in block.labels[:1])
-    for block in (*body.of_type(*_USING), *(inner for each in body.of_type("check") for inner in each.body.blocks)):
+    for block in (*body.of_type(*_USING), *(inner for check in body.of_type("check") for inner in check.body.blocks)):
         yield from _of_resource(block)
     for block in body.of_type("import"):
         for value in (*block.body.values("provider"), *block.body.values("to")):
-            # What is imported into another module is a resource there.
-            yield from (_prefix(each) for each in _names(value)[:1] if each != "module")
+            # An import into a child module is that module's requirement.
+            yield from (_prefix(name) for name in _names(value)[:1] if name != "module")
 
 
 def _of_resource(block: Block) -> Iterator[str]:
-    chosen = [name for value in block.body.values("provider") for name in _names(value)[:1]]
-    yield from chosen or (_prefix(label) for label in block.labels[:1])
+    explicit = [name for value in block.body.values("provider") for name in _names(value)[:1]]
+    yield from explicit or (_prefix(label) for label in block.labels[:1])
 
 
 def _names(value: Value) -> tuple[str, ...]:
@@ -225,14 +229,14 @@ def _calls(file: SourceFile) -> Iterator[str | None]:
 
 
 def _requirement(source: str, versions: set[str | None], open_: list[str]) -> ProviderRequirement | None:
-    """None for a provider that is part of the client, and for what is no address."""
+    """Build a requirement, or return None for a built-in provider or an invalid address."""
     try:
-        found = frozenset(ProviderAddress.parse(source, default_registry=host) for host in DEFAULT_REGISTRIES)
+        addresses = frozenset(ProviderAddress.parse(source, default_registry=host) for host in DEFAULT_REGISTRIES)
     except InvalidAddressError:
         open_.append(f"“{source}” is not the address of a provider")
         return None
-    builtin = {address.namespace for address in found} == {BUILTIN_NAMESPACE}
-    if builtin and all(address.hostname.ascii in BUILTIN_HOSTS for address in found):
+    builtin = {address.namespace for address in addresses} == {BUILTIN_NAMESPACE}
+    if builtin and all(address.hostname.ascii in BUILTIN_HOSTS for address in addresses):
         return None
-    known = frozenset(version for version in versions if version is not None)
-    return ProviderRequirement(addresses=found, constraints=known if len(known) == len(versions) else None)
+    constants = frozenset(version for version in versions if version is not None)
+    return ProviderRequirement(addresses=addresses, constraints=constants if len(constants) == len(versions) else None)

@@ -1,4 +1,4 @@
-"""The shape of a configuration, as far as it says what is required: bodies, blocks, and values that are constant."""
+"""A minimal HCL syntax tree: bodies, blocks and constant values."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ from msgspec import Struct
 
 
 class Text(Struct, frozen=True):
-    """A text whose value is known."""
+    """A constant string."""
 
     value: str
 
 
 class Reference(Struct, frozen=True):
-    """A traversal such as `aws.west`; what follows its leading names is left out."""
+    """The leading names of a traversal, such as `aws.west`."""
 
     names: tuple[str, ...]
 
 
 class Table(Struct, frozen=True):
-    """An object constructor; a key that is computed is None, and a name may stand in it several times."""
+    """An object constructor. Computed keys are None, and keys may repeat."""
 
     entries: tuple[tuple[str | None, Value], ...]
 
@@ -31,53 +31,52 @@ class Computed(Struct, frozen=True):
 
 
 Span: TypeAlias = tuple[int, int]
-"""Where something begins and ends in the text of a file, in characters; quotation marks belong to it."""
+"""Start and end character offsets, including any quotes."""
 Value: TypeAlias = Text | Reference | Table | Computed
 COMPUTED = Computed()
 
 
 @dataclass(frozen=True, slots=True)
 class Attribute:
-    """A line `name = value`. Where it stands is no part of what it is."""
+    """A `name = value` pair. Equality ignores its location."""
 
     name: str
     value: Value
     line: int = field(default=0, compare=False)
     span: Span | None = field(default=None, compare=False)
-    """Where its value stands, if that is a constant text."""
+    """The location of the value, if it is a constant string."""
 
 
 @dataclass(frozen=True, slots=True)
 class Block:
-    """A block `type "label" { … }`. Where it stands is no part of what it is."""
+    """A `type "label" { … }` block. Equality ignores its location."""
 
     type: str
     labels: tuple[str, ...]
     body: Body
     line: int = field(default=0, compare=False)
-    """Where it begins; in JSON, where its last label stands."""
+    """The first line, or in JSON the line of the last label."""
 
 
 class Body(Struct, frozen=True):
-    """What stands in a block or at the top of a file, in order."""
+    """The contents of a block or file, in source order."""
 
     attributes: tuple[Attribute, ...] = ()
     blocks: tuple[Block, ...] = ()
 
     def values(self, name: str) -> tuple[Value, ...]:
-        """What the attribute is set to, each time."""
+        """Return the value of every attribute with this name."""
         return tuple(attribute.value for attribute in self.attributes if attribute.name == name)
 
     def of_type(self, *types: str) -> tuple[Block, ...]:
-        """The blocks of these types."""
         return tuple(block for block in self.blocks if block.type in types)
 
 
 class UnreadableProblem(Exception):  # noqa: N818
-    """The text is no configuration, or is one that is not understood here."""
+    """A configuration is unreadable, invalid or uses unsupported syntax."""
 
     def __init__(self, message: str, *, line: int = 0) -> None:
         super().__init__(f"line {line}: {message}" if line else message)
         self.message = message
         self.line = line
-        """Counted from 1; 0 where it is the file as a whole."""
+        """1-based, or 0 if the problem concerns the whole file."""

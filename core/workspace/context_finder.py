@@ -1,4 +1,4 @@
-"""Finds what a lock file is held against: the policy, recorded approvals, and the revision that it is compared with."""
+"""Load a lock file's review context: its policy, approvals and base revision."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ from lockwarden.core.workspace.files.effective_approvals import approvals_on_dis
 from lockwarden.core.workspace.files.policy_files import FoundPolicy, find_policy, load_policy, named_policy
 from lockwarden.core.workspace.files.working_tree_context import StandardsOnDisk, on_disk
 
-if TYPE_CHECKING:  # what only a base, or a repository, needs
+if TYPE_CHECKING:  # Imported lazily, because only runs that use Git need them.
     from lockwarden.core.git.model import PastRevision, Suggestion
     from lockwarden.core.git.repository import Repository
     from lockwarden.core.workspace.baseline.baselines import Ground, KnownGrounds
@@ -54,74 +54,69 @@ class ReleaseHistory(Protocol):
 
 
 class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
-    """Finds the standards of any lock file. It blocks, and reads files and git, never a network.
+    """Loads review contexts from disk and Git. Methods block but never use the network.
 
-    Each repository is opened once and each policy is parsed once, however many lock files they are for.
+    Each repository is opened once and each policy is parsed once.
     """
 
     environ: Mapping[str, str]
     directory: Path
-    """Where relative names start."""
+    """The base for relative paths."""
     now: Callable[[], datetime]
     second_reader: SecondReader
-    """Confirms what lock files said that are not in the form that the clients write."""
+    """Independent parser that cross-checks lock files that are not in canonical format."""
     policy: str | None = None
-    """The policy that the operator named; None to look for one."""
+    """An explicit policy path, or None to search for one."""
     client: Client | None = None
-    """By whose rules the operator wants lock files judged; None to go by what they name."""
+    """The client whose rules apply, or None to use each lock file's header."""
     _repositories: dict[Path, Repository] = msgspec.field(default_factory=dict)
-    """By the folder upwards that has a `.git`."""
+    """Keyed by working tree root."""
     _policies: dict[FoundPolicy, Policy] = msgspec.field(default_factory=dict)
-    """By the place of the file and its bytes."""
     seen: ReleaseHistory | None = None
-    """What earlier runs saw; None where nothing is kept, or believed."""
+    """None if the cache is disabled or bypassed."""
 
     @cached_property
     def _grounds(self) -> KnownGrounds:
-        """What bases stand for."""
         from lockwarden.core.workspace.baseline.baselines import KnownGrounds
 
         return KnownGrounds()
 
     @cached_property
     def _sides(self) -> KnownSides:
-        """What lock files were at bases."""
         from lockwarden.core.workspace.baseline.lock_files import KnownSides
 
         return KnownSides()
 
     @cached_property
     def _histories(self) -> KnownHistories:
-        """What the histories of bases locked."""
         from lockwarden.core.workspace.baseline.history import KnownHistories
 
         return KnownHistories()
 
     @cached_property
     def _readings(self) -> Readings:
-        """Files of bases."""
         from lockwarden.core.workspace.baseline.policies import Readings
 
         return Readings()
 
     def standards(self, lock_file: LockFile, *, base: str = "") -> Standards:
-        """The standards of a lock file; `base` is the revision to compare with, none when it is empty.
+        """Load a lock file's review context, comparing with `base` unless it is empty.
 
-        With a base, those of the base count, and what the working tree has is proposed. Raises InputError for a policy,
-        approvals or a base that cannot be read and for a repository that git refuses, and ToolError without git.
+        With a base, its policy and approvals apply and the working tree's are only proposals. Raises InputError for an
+        unreadable policy, approvals file, base or repository, and ToolError if Git is missing.
         """
-        found = self._standards(lock_file, base)
-        alike = (*name_problems(Path(lock_file.path).name),)
-        return replace(found, problems=(*alike, *found.problems)) if alike else found
+        context = self._standards(lock_file, base)
+        filename_problems = (*name_problems(Path(lock_file.path).name),)
+        return replace(context, problems=(*filename_problems, *context.problems)) if filename_problems else context
 
     def _standards(self, lock_file: LockFile, base: str) -> Standards:
-        place = Path(lock_file.path)
-        repository = self.repository(place, needed=bool(base))
+        path = Path(lock_file.path)
+        repository = self.repository(path, needed=bool(base))
         now = self.now().astimezone(UTC)
         today = now.date()
         seen = NOWHERE if self.seen is None else self.seen.of(lock_file)
         if not base or repository is None:
-            disk = self._on_disk(place, None if repository is None else repository.root)
+            disk = self._on_disk(path, None if repository is None else repository.root)
             approvals = approvals_on_disk(disk, now)
             return Standards(
                 policy=disk.policy,
@@ -134,28 +129,31 @@ class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
                 approval_files=approvals.files,
                 approvals_on_disk=disk.approvals,
             )
-        held = self._at_base(lock_file, repository, base, now)
-        beside = None if held.proposed is None else replace(held.proposed, seen=seen, now=now)
-        return replace(held, seen=seen, now=now, proposed=beside)
+        context = self._at_base(lock_file, repository, base, now)
+        proposed = None if context.proposed is None else replace(context.proposed, seen=seen, now=now)
+        return replace(context, seen=seen, now=now, proposed=proposed)
 
     def of_this_side(self, lock_file: LockFile, *, unfinished: bool) -> Standards:
-        """The standards of one side of a lock file in conflict: those of the commit that is checked out.
+        """Load the context for a conflicted lock file from HEAD. Raises like `load_context`.
 
-        What a merge has brought into the working tree is the other side's word, which must not choose by what it is
-        judged. Where no merge is going on, or there is no repository, those on disk count; `unfinished` says that the
-        file itself is not merged, whatever it was that made it so. Raises as `standards` does.
+        The working tree contains the incoming side's files, which must not control their own review. Files on disk are
+        used outside a repository or merge, unless `unfinished` says that the lock file is unmerged.
         """
-        place = Path(lock_file.path)
-        repository = self.repository(place)
+        path = Path(lock_file.path)
+        repository = self.repository(path)
         if repository is None or not (unfinished or repository.sides()):
             return self.standards(lock_file)
         from lockwarden.core.workspace.baseline.baselines import HEAD
 
         now = self.now().astimezone(UTC)
-        by_head = self._judged(lock_file, self.grounds(place, repository, HEAD), now)
-        known = {"today": now.date(), "now": now, "seen": NOWHERE if self.seen is None else self.seen.of(lock_file)}
-        beside = None if by_head.proposed is None else replace(by_head.proposed, **known)
-        return replace(by_head, proposed=beside, **known)
+        head_context = self._judged(lock_file, self.grounds(path, repository, HEAD), now)
+        common_fields = {
+            "today": now.date(),
+            "now": now,
+            "seen": NOWHERE if self.seen is None else self.seen.of(lock_file),
+        }
+        proposed = None if head_context.proposed is None else replace(head_context.proposed, **common_fields)
+        return replace(head_context, proposed=proposed, **common_fields)
 
     def _judged(self, lock_file: LockFile, grounds: Sequence[Ground], now: datetime) -> Standards:
         from lockwarden.core.workspace.baseline.context import judged_by
@@ -175,55 +173,54 @@ class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
         from lockwarden.core.workspace.baseline.lock_files import about_the_file
         from lockwarden.core.workspace.baseline.removed_entries import about_absence
 
-        grounds = self.grounds(Path(lock_file.path), repository, base)
-        ground = grounds[-1]
-        by_base = self._judged(lock_file, grounds, now)
-        sides = self._sides.of(ground, lock_file, self.second_reader)
+        baselines = self.grounds(Path(lock_file.path), repository, base)
+        baseline = baselines[-1]
+        base_context = self._judged(lock_file, baselines, now)
+        sides = self._sides.of(baseline, lock_file, self.second_reader)
         today = now.date()
-        held = replace(
-            by_base,
+        context = replace(
+            base_context,
             sides=sides,
-            before=locked_before(ground, lock_file, sides, self._histories, self.second_reader),
+            before=locked_before(baseline, lock_file, sides, self._histories, self.second_reader),
             today=today,
             problems=(
                 *about_the_file(sides, lock_file, given=self.client),
-                *about_absence(ground.repository, lock_file, sides),
-                *by_base.problems,
+                *about_absence(baseline.repository, lock_file, sides),
+                *base_context.problems,
             ),
         )
-        beside = held.proposed
+        proposed = context.proposed
         return (
-            held
-            if beside is None
-            else replace(held, proposed=replace(beside, sides=sides, before=held.before, today=today))
+            context
+            if proposed is None
+            else replace(context, proposed=replace(proposed, sides=sides, before=context.before, today=today))
         )
 
     def as_judged(self, lock_file: LockFile, *, base: str = "") -> LockFile:
-        """A lock file that was read as the one by whose rules it is judged reads it.
+        """Reinterpret a lock file under the applicable client's rules.
 
-        That is the client that the operator named, else the one that the base's lock file names, else the one that the
-        file names itself: with a base, no change under review chooses whose rules count. Raises LockFileError where
-        that client refuses the file, and as `standards` does.
+        The client comes from `--client`, then the base's header, then the file's own header, so a change cannot choose
+        its rules. Raises LockFileError if that client rejects the file, and otherwise like `load_context`.
         """
         client = self.client
         if client is None and base:
-            place = Path(lock_file.path)
-            repository = self.repository(place, needed=True)
-            assert repository is not None  # noqa: S101 - or it was raised
-            ground = self.grounds(place, repository, base)[-1]
-            client = self._sides.client(ground, lock_file)
+            path = Path(lock_file.path)
+            repository = self.repository(path, needed=True)
+            assert repository is not None  # noqa: S101 - guaranteed by required=True
+            baseline = self.grounds(path, repository, base)[-1]
+            client = self._sides.client(baseline, lock_file)
         return as_client_reads(lock_file, self.second_reader, client=client)
 
     def grounds(self, place: Path, repository: Repository, base: str) -> tuple[Ground, ...]:
-        """The grounds that a base gives for a file in a repository, outermost first. Raises GitError."""
+        """Return a file's baselines, outermost first. Raises GitError."""
         from lockwarden.core.workspace.baseline.baselines import grounds_of
 
-        around = tuple(self._around(place, repository))
-        here = Path(os.path.realpath(self.directory))
-        return grounds_of(around, base, path=place, directory=here, known=self._grounds)
+        repositories = tuple(self._around(place, repository))
+        cwd = Path(os.path.realpath(self.directory))
+        return grounds_of(repositories, base, path=place, directory=cwd, known=self._grounds)
 
     def look_anew(self) -> None:
-        """From now on a base is what it stands for now, not what it stood for when it was looked for before."""
+        """Discard cached baselines so that revisions are resolved again."""
         self._grounds.forget()
         self._sides.forget()
 
@@ -233,102 +230,99 @@ class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
         )
 
     def _around(self, place: Path, repository: Repository) -> Iterator[Repository]:
-        """The repositories in whose working trees a file lies, innermost first.
+        """Yield the repositories that contain a file, innermost first.
 
-        Raises GitError when it lies in one repository by its name and not by the links on its way. Then whoever can
-        change that repository has led it elsewhere.
+        Raises GitError if a symlink, which a change could control, redirects the path out of its apparent repository.
         """
-        named = _named_folder(place)
-        found = named is None
+        lexical_root = _named_folder(place)
+        reached_root = lexical_root is None
         inner: Repository | None = repository
         while inner is not None:
-            found = found or inner.root == named
+            reached_root = reached_root or inner.root == lexical_root
             yield inner
             inner = None if inner.root.parent == inner.root else self._repository(inner.root.parent)
-        if not found:
+        if not reached_root:
             raise GitError(
-                f"{place} lies in the repository {named} by its name, and a link leads out of it",
+                f"{place} lies in the repository {lexical_root} by its name, and a link leads out of it",
                 code="outside",
                 hint="name the file by the path that the link leads to",
             )
 
     def policy_path(self, lock_file: LockFile) -> Path:
-        """Where the policy is; where there is none, at the root of the repository, or beside the lock file."""
-        place = Path(lock_file.path)
-        root = self._root(place)
-        found = find_policy(place, root=root, option=self.policy, environ=self.environ, directory=self.directory)
-        return (root or place.parent.resolve()) / POLICY_FILE_NAME if found is None else found.path
+        """Return the policy's path. A new policy goes in the repository root, or else next to the lock file."""
+        path = Path(lock_file.path)
+        root = self._root(path)
+        policy_file = find_policy(path, root=root, option=self.policy, environ=self.environ, directory=self.directory)
+        return (root or path.parent.resolve()) / POLICY_FILE_NAME if policy_file is None else policy_file.path
 
     def save_policy(self, lock_file: LockFile, data: bytes, *, before: Policy) -> None:
-        """Write the policy; raises FileChangedError when it is no longer the one that was read, and SaveError."""
+        """Write the policy. Raises FileChangedError if it changed since it was read, or SaveError."""
         save_own_file(self.policy_path(lock_file), data, expected=before.data if before.path else None)
 
     def approvals_path(self, lock_file: LockFile) -> Path:
-        """Where the approvals are, or would be."""
-        place = Path(lock_file.path)
-        return approvals_path(place, root=self._root(place))
+        """Return the path of the approvals file, which may not exist."""
+        path = Path(lock_file.path)
+        return approvals_path(path, root=self._root(path))
 
     def signed_approvals(self, lock_file: LockFile) -> tuple[Approvals, DocumentVerdict | None]:
-        """The approvals on disk, and what the signature beside them is worth while no policy names anybody.
-
-        Raises ApprovalsError.
-        """
+        """Read the approvals and evaluate their signature without a policy. Raises ApprovalsError."""
         from lockwarden.core.approvals.signed_approvals import judge_signature
 
-        place = Path(lock_file.path)
-        approvals = read_approvals_file(place, root=self._root(place))
+        path = Path(lock_file.path)
+        approvals = read_approvals_file(path, root=self._root(path))
         signature = read_signature_file(self.approvals_path(lock_file)) if approvals.path else None
         return judge_signature(approvals, signature, NO_POLICY, self.now().astimezone(UTC))
 
     def save_approvals(self, lock_file: LockFile, data: bytes, *, before: Approvals) -> None:
-        """Write the approvals; raises FileChangedError when they are no longer those that were read, and SaveError."""
+        """Write the approvals. Raises FileChangedError if they changed since they were read, or SaveError."""
         save_approvals(self.approvals_path(lock_file), data, before=before)
 
     def save_new(self, path: Path, data: bytes) -> None:
-        """Write a file that must not be there yet. Raises FileChangedError and SaveError."""
+        """Create a file. Raises FileChangedError if it already exists, or SaveError."""
         save_own_file(path, data, expected=None)
 
     def identity(self, lock_file: LockFile) -> str:
-        """Who the operator is by git's settings; empty when they do not say."""
+        """Return the user's Git identity, or an empty string if it is not configured."""
         from lockwarden.core.git.identity import identity
 
         return identity(Path(lock_file.path).parent.resolve(), self.environ)
 
     def revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
-        """Branches worth comparing with, and the revisions that changed the lock file. Raises GitError, ToolError."""
-        place = Path(lock_file.path)
-        repository = self.repository(place, needed=True)
-        assert repository is not None  # noqa: S101 - or it was raised
-        return repository.suggestions(), repository.recent_revisions(place, now=lock_file.data)
+        """Return suggested base branches and the lock file's history. Raises GitError or ToolError."""
+        path = Path(lock_file.path)
+        repository = self.repository(path, needed=True)
+        assert repository is not None  # noqa: S101 - guaranteed by required=True
+        return repository.suggestions(), repository.recent_revisions(path, now=lock_file.data)
 
     def _root(self, lock_file: Path) -> Path | None:
         repository = self.repository(lock_file, needed=False)
         return None if repository is None else repository.root
 
     def repository(self, lock_file: Path, *, needed: bool = False) -> Repository | None:
-        """The repository that a file lies in, None outside of any; by its name, where a link leads out of one.
+        """Return a file's repository, or None. Falls back to the unresolved path if a symlink leaves a repository.
 
-        Raises ToolError without git and GitError when git refuses the repository: then nobody knows what it asks for.
+        Raises ToolError if Git is missing and GitError if it rejects the repository, because the policy is then
+        unknown.
         """
-        found = self._repository(lock_file)
-        if found is None and (named := _named_folder(lock_file)) is not None:
-            found = self._repository(named)
-        if found is None and needed:
+        repository = self._repository(lock_file)
+        if repository is None and (lexical_root := _named_folder(lock_file)) is not None:
+            repository = self._repository(lexical_root)
+        if repository is None and needed:
             raise GitError(
                 f"{lock_file} is in no git repository, so there is no revision to compare it with",
                 code="not-a-repository",
                 hint="name a lock file in a repository's working tree; without a base all the rest is checked",
             )
-        return found
+        return repository
 
     def _repository(self, path: Path) -> Repository | None:
-        folder = folder_with_git(path)
-        if folder is None:
+        directory = folder_with_git(path)
+        if directory is None:
             return None
-        return self.opened(folder)
+        return self.opened(directory)
 
     def opened(self, folder: Path) -> Repository:
-        """The repository in a folder that has a `.git`. Raises ToolError and GitError as `repository` does."""
+        """Open and cache the repository rooted at `directory`. Raises ToolError or GitError."""
         if folder not in self._repositories:
             from lockwarden.core.git.repository import open_repository
 
@@ -342,7 +336,7 @@ class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
 
 
 def _named_folder(path: Path) -> Path | None:
-    """The nearest folder with a `.git` above a file by its name, whatever links lead to; without links itself."""
-    folder = Path(os.path.abspath(path)).parent  # noqa: PTH100 - no link may be followed
-    found = next((each for each in upwards(folder) if os.path.lexists(each / ".git")), None)
-    return None if found is None else Path(os.path.realpath(found))
+    """Return the real path of the nearest lexical ancestor that contains `.git`, or None."""
+    directory = Path(os.path.abspath(path)).parent  # noqa: PTH100 - do not follow symlinks
+    root = next((parent for parent in upwards(directory) if os.path.lexists(parent / ".git")), None)
+    return None if root is None else Path(os.path.realpath(root))

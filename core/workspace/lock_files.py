@@ -1,4 +1,4 @@
-"""The lock files that a command was given: each is read or its problems are known, and one bad file stops no other."""
+"""Find and load a command's lock files. An invalid file does not prevent the others from loading."""
 
 from __future__ import annotations
 
@@ -26,59 +26,58 @@ from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.core.workspace.files.lock_file_reading import is_folder
 
 if TYPE_CHECKING:
-    from lockwarden.core.workspace.removed_lock_files import BaseFiles, Displaced  # what only a base needs
+    from lockwarden.core.workspace.removed_lock_files import BaseFiles, Displaced  # Only needed with --base.
 
 MAX_HASHES: Final = 40_000
-"""Different ones in all lock files of a run; of an entry without any, the entry. Large repositories have a tenth."""
+"""Limit on distinct hashes per run. An entry without hashes counts as one. Large repositories have about 4,000."""
 _ANEW: Final = "correct the file, or make it anew with tofu init or terraform init"
 
 
 class Loaded(Struct, frozen=True, kw_only=True):
-    """One lock file as it was read, or None with the problems that tell why not."""
+    """The result of loading a lock file. If `lock_file` is None, `problems` explains why."""
 
     path: str
     lock_file: LockFile | None
     problems: tuple[FileProblem, ...]
     standards: Standards = NO_STANDARDS
-    """What it is held against."""
 
 
 class LoadedFiles(Struct, frozen=True, kw_only=True):
-    """All lock files of a run, and what a search for them did not look at."""
+    """A run's lock files, and notes about skipped paths."""
 
     files: tuple[Loaded, ...]
     left_out: tuple[LeftOut, ...] = ()
 
 
 class Search(Struct, frozen=True, kw_only=True):
-    """The lock files that paths stand for."""
+    """The lock files that the requested paths select."""
 
     in_sight: tuple[str | LockFileError, ...]
-    """Paths, and what could not be searched."""
+    """Lock file paths and search errors."""
     displaced: tuple[Displaced, ...]
-    """Those of the base that are out of sight."""
+    """Base lock files that the change removed or hid."""
     order: tuple[str, ...]
-    """The paths of both, each once, as they were found."""
+    """The distinct paths in both lists, in discovery order."""
     left_out: tuple[LeftOut, ...]
 
 
 def search(
     paths: Iterable[str], finder: StandardsFinder, base_files: BaseFiles | None, *, recursive: bool = False
 ) -> Search:
-    """The lock files that are named, or the current folder's when none is named, and with `recursive` all below.
+    """Find the lock files at `paths`, or in the current directory. Raises GitError or ToolError.
 
-    With a base, also those that it has and that are out of sight now. Raises GitError and ToolError.
+    With `base_files`, also find those that the change removed or hid.
     """
-    found: dict[str, str | LockFileError | Displaced] = {}
-    left_out: list[LeftOut] = []
+    by_path: dict[str, str | LockFileError | Displaced] = {}
+    skipped: list[LeftOut] = []
     for path in tuple(paths) or (".",):
-        for each in _searched(path, finder, base_files, left_out, recursive=recursive):
-            found.setdefault(each if isinstance(each, str) else each.path, each)
+        for entry in _searched(path, finder, base_files, skipped, recursive=recursive):
+            by_path.setdefault(entry if isinstance(entry, str) else entry.path, entry)
     return Search(
-        in_sight=tuple(each for each in found.values() if isinstance(each, str | LockFileError)),
-        displaced=tuple(each for each in found.values() if not isinstance(each, str | LockFileError)),
-        order=tuple(found),
-        left_out=tuple(left_out),
+        in_sight=tuple(entry for entry in by_path.values() if isinstance(entry, str | LockFileError)),
+        displaced=tuple(entry for entry in by_path.values() if not isinstance(entry, str | LockFileError)),
+        order=tuple(by_path),
+        left_out=tuple(skipped),
     )
 
 
@@ -90,26 +89,26 @@ def load_all(
     recursive: bool = False,
     client: Client | None = None,
 ) -> LoadedFiles:
-    """Read every lock file that `search` finds, and what each is held against. `client` is as for `load`.
+    """Load every lock file that `search_lock_files` finds, with its review context.
 
-    Raises InputError for a policy, approvals or a base that cannot be used, and for more hashes than a run may have;
-    ToolError when git is missing.
+    Raises InputError for an unusable policy, approvals file or base, or too many hashes. Raises ToolError if Git is
+    missing.
     """
     base_files = _base_files(finder, base) if base else None
-    found = search(paths, finder, base_files, recursive=recursive)
-    total = _Total()
+    result = search(paths, finder, base_files, recursive=recursive)
+    counter = _Total()
     loaded: dict[str, Loaded] = {}
-    for each in found.in_sight:
-        name = each if isinstance(each, str) else each.path
-        one = load(each, finder.second_reader, client=client) if isinstance(each, str) else _unreadable(each)
-        one = held(one, finder, base=base)
-        if one.lock_file is not None:
-            total.add(one.lock_file)
-        loaded[name] = one
+    for entry in result.in_sight:
+        name = entry if isinstance(entry, str) else entry.path
+        file = load(entry, finder.second_reader, client=client) if isinstance(entry, str) else _unreadable(entry)
+        file = held(file, finder, base=base)
+        if file.lock_file is not None:
+            counter.add(file.lock_file)
+        loaded[name] = file
     if base_files is not None:
-        loaded |= load_displaced(found.displaced, base_files, loaded.values(), finder.second_reader, client=client)
-    files = tuple(loaded[each] for each in found.order if each in loaded)
-    return LoadedFiles(files=_held_against_each_other(files), left_out=found.left_out)
+        loaded |= load_displaced(result.displaced, base_files, loaded.values(), finder.second_reader, client=client)
+    files = tuple(loaded[path] for path in result.order if path in loaded)
+    return LoadedFiles(files=_held_against_each_other(files), left_out=result.left_out)
 
 
 def _base_files(finder: StandardsFinder, base: str) -> BaseFiles:
@@ -119,13 +118,13 @@ def _base_files(finder: StandardsFinder, base: str) -> BaseFiles:
 
 
 class _Total:
-    """Counts what has to be judged, each entry's hash once in however many lock files it stands."""
+    """Counts distinct hashes per provider version across lock files."""
 
     def __init__(self) -> None:
         self._seen: set[object] = set()
 
     def add(self, lock_file: LockFile) -> None:
-        """Count one more lock file. Raises InputError when there is too much."""
+        """Add a lock file's hashes. Raises InputError past MAX_HASHES."""
         for entry in lock_file.entries:
             self._seen.update((entry.address, entry.version, hash_) for hash_ in entry.hash_set or (None,))
             if len(self._seen) > MAX_HASHES:
@@ -136,7 +135,7 @@ class _Total:
 
 
 def _held_against_each_other(files: tuple[Loaded, ...]) -> tuple[Loaded, ...]:
-    """The files with what they lock for different versions of one provider among what each is held against."""
+    """Add to each file's context the hashes that this run's files lock for other provider versions."""
     in_run = locked_in_run(file.lock_file for file in files if file.lock_file is not None)
     return tuple(replace(file, standards=file.standards.with_run(in_run)) for file in files) if in_run else files
 
@@ -149,36 +148,35 @@ def load_displaced(
     *,
     client: Client | None = None,
 ) -> dict[str, Loaded]:
-    """Lock files out of sight with what there is to say of them; without those that lie elsewhere now."""
+    """Load the removed or hidden lock files with their problems, omitting those that merely moved."""
     from lockwarden.core.workspace.removed_lock_files import moved_places
 
-    moved = moved_places(each.standards for each in others)
+    moved = moved_places(file.standards for file in others)
     read = partial(load, second_reader=second_reader)
-    found = {
-        each.path: _displaced(each, base_files, read, moved=each.place in moved, given=client) for each in displaced
+    by_path = {
+        file.path: _displaced(file, base_files, read, moved=file.place in moved, given=client) for file in displaced
     }
-    return {path: each for path, each in found.items() if each is not None}
+    return {path: file for path, file in by_path.items() if file is not None}
 
 
 def _searched(
     path: str, finder: StandardsFinder, base_files: BaseFiles | None, left_out: list[LeftOut], *, recursive: bool
 ) -> Iterator[str | LockFileError | Displaced]:
-    """The lock files that one path stands for."""
     if recursive and is_folder(path):
         from lockwarden.core.workspace.files.tracked_lock_files import tree_of
 
         tree = tree_of(Path(path), finder.opened)
         left_out += tree.left_out
         hidden = () if base_files is None else tuple(base_files.out_of_sight(tree))
-        paths = {each.path for each in hidden}
+        paths = {hidden_file.path for hidden_file in hidden}
         yield from (file for file in tree.files if isinstance(file, LockFileError) or file not in paths)
         yield from hidden
         if tree.nothing is not None and not hidden:
             yield tree.nothing
         return
-    named = None if base_files is None else base_files.named(path)
+    removed = None if base_files is None else base_files.named(path)
     missing = () if base_files is None or not recursive else base_files.below_missing(path)
-    yield from missing or (named or path,)
+    yield from missing or (removed or path,)
     if "\0" not in path:
         from lockwarden.core.system.lock_file_search import beside
 
@@ -188,56 +186,53 @@ def _searched(
 def _displaced(
     displaced: Displaced, base_files: BaseFiles, read: Callable[..., Loaded], *, moved: bool, given: Client | None
 ) -> Loaded | None:
-    """What there is to say of a lock file out of sight; None when it lies elsewhere now and nothing needs it here."""
+    """Load a removed or hidden lock file. Return None if it moved and is not needed at its old path."""
     from lockwarden.core.review.changes.removal_rules import ABSENCE_CODES
     from lockwarden.core.workspace.removed_lock_files import How
 
     path = displaced.path
     try:
         sides = base_files.sides(displaced)
-        named = next((side.client for side in sides if side.client is not None), None)
-        loaded = read(path, client=given or named) if displaced.how.readable else None
+        base_client = next((side.client for side in sides if side.client is not None), None)
+        loaded = read(path, client=given or base_client) if displaced.how.readable else None
         if loaded is not None and loaded.lock_file is None:
             return loaded
-        client = given or named or Client.OPENTOFU
+        client = given or base_client or Client.OPENTOFU
         empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=client)
         lock_file = empty if loaded is None or loaded.lock_file is None else loaded.lock_file
-        standards = base_files.standards(displaced, lock_file, moved=moved)
+        context = base_files.standards(displaced, lock_file, moved=moved)
     except GitError as error:
         problem = FileProblem(
             code=ProblemCode.BASE_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint
         )
         return Loaded(path=path, lock_file=None, problems=(problem,))
-    if moved and displaced.how is How.GONE and not any(each.code in ABSENCE_CODES for each in standards.problems):
+    if moved and displaced.how is How.GONE and not any(finding.code in ABSENCE_CODES for finding in context.problems):
         return None
     problems = () if loaded is None else loaded.problems
-    return Loaded(path=path, lock_file=lock_file, problems=problems, standards=standards)
+    return Loaded(path=path, lock_file=lock_file, problems=problems, standards=context)
 
 
 def load(path: str, second_reader: SecondReader, *, client: Client | None = None) -> Loaded:
-    """Read one lock file, or the one in a folder, as `client` does or else as the one that it names.
+    """Load a lock file, or the one in a directory, for `client` or the client in its header.
 
-    What is wrong with it is told by the value, never raised.
+    Errors are returned as problems, not raised.
     """
     return loaded_by(lambda: read_for_client(Path(path), second_reader, client=client))
 
 
 def held(loaded: Loaded, finder: StandardsFinder, *, base: str = "") -> Loaded:
-    """A lock file that was read with what it is held against, as the client reads it by whose rules it is judged.
-
-    Raises InputError and ToolError as `StandardsFinder.standards` does.
-    """
-    read = loaded.lock_file
-    if read is None:
+    """Apply the client's rules to a loaded file and add its review context. Raises InputError or ToolError."""
+    lock_file = loaded.lock_file
+    if lock_file is None:
         return loaded
-    judged = loaded_by(lambda: finder.as_judged(read, base=base))
-    if judged.lock_file is None:
-        return judged
-    return replace(judged, standards=finder.standards(judged.lock_file, base=base))
+    result = loaded_by(lambda: finder.as_judged(lock_file, base=base))
+    if result.lock_file is None:
+        return result
+    return replace(result, standards=finder.standards(result.lock_file, base=base))
 
 
 def loaded_by(read: Callable[[], LockFile]) -> Loaded:
-    """What `read` gives, or what is wrong with it where it raises LockFileError."""
+    """Call `read` and convert its warnings or LockFileError to problems."""
     try:
         lock_file = read()
     except LockFileError as error:
@@ -250,7 +245,7 @@ def _unreadable(error: LockFileError) -> Loaded:
 
 
 def problems_of(error: LockFileError) -> tuple[FileProblem, ...]:
-    """Everything that an error says of a lock file, each with its line where that is known."""
+    """Convert an error to problems, with line numbers where known."""
     if isinstance(error, LockFileInvalidError):
         return tuple(map(_of_diagnostic, error.diagnostics))
     return (
@@ -261,11 +256,11 @@ def problems_of(error: LockFileError) -> tuple[FileProblem, ...]:
 
 
 def within_limits(files: Iterable[Loaded]) -> None:
-    """Raises InputError for more hashes than a run may have."""
-    total = _Total()
+    """Raise InputError if the files exceed MAX_HASHES."""
+    counter = _Total()
     for file in files:
         if file.lock_file is not None:
-            total.add(file.lock_file)
+            counter.add(file.lock_file)
 
 
 def _of_diagnostic(diagnostic: Diagnostic) -> FileProblem:

@@ -1,4 +1,4 @@
-"""Files in which Docker and other container tools keep credentials for registries."""
+"""Parse Docker-style registry credential files."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from lockwarden.core.values.secret import Secret
 
 
 class DockerFileError(ValueError):
-    """A file of credentials cannot be used; the message names it and holds nothing of its content."""
+    """A credentials file is unusable. The message includes its path but never its contents."""
 
 
 class AuthEntry(Struct, frozen=True, kw_only=True):
-    """A user name and a password for a registry or for some of its repositories."""
+    """A username and password for a registry or repository prefix."""
 
     key: str
     prefix: RepositoryPrefix
@@ -32,14 +32,14 @@ class AuthEntry(Struct, frozen=True, kw_only=True):
 
 
 class DockerFile(Struct, frozen=True, kw_only=True):
-    """What one file says. Keys that are no address of a registry or repository never match and are left out."""
+    """A parsed credentials file. Keys that are not registry or repository addresses never match and are omitted."""
 
     path: str
     auths: tuple[AuthEntry, ...]
     helpers: tuple[tuple[str, str], ...]
-    """Registry and name of its helper."""
+    """Pairs of registry and helper name."""
     store: str
-    """The helper for every registry, or empty."""
+    """The default helper, or empty."""
 
 
 class _Auth(msgspec.Struct):
@@ -53,7 +53,7 @@ class _Content(msgspec.Struct, rename={"auths": "auths", "helpers": "credHelpers
 
 
 def read_docker_file(path: Path, files: ConfigFiles = ON_DISK) -> DockerFile | None:
-    """Read a file of credentials; None when there is none. Raises DockerFileError when it cannot be used."""
+    """Read a credentials file, or return None if it is missing. Raises DockerFileError if it is unusable."""
     try:
         data = files.read(path)
     except FileNotFoundError:
@@ -69,7 +69,7 @@ def read_docker_file(path: Path, files: ConfigFiles = ON_DISK) -> DockerFile | N
 
 
 def parse_docker_file(data: bytes, *, path: str) -> DockerFile:
-    """Read a file's content. Raises DockerFileError unless it is JSON of the expected shape."""
+    """Parse a credentials file. Raises DockerFileError unless it is JSON with the expected structure."""
     content = _content(data, path)
     return DockerFile(
         path=path,
@@ -84,7 +84,7 @@ def _content(data: bytes, path: str) -> _Content:
         json.loads(data)
         return read_json(data, _Content, whole=True)
     except (ValueError, RecursionError):
-        # The cause would hold the document, and with it the secrets.
+        # Suppress the cause, which would contain secrets.
         raise DockerFileError(f"{path} is not JSON of the form that container tools write") from None
 
 
@@ -99,16 +99,14 @@ def _entries(content: _Content, path: str) -> list[AuthEntry]:
 
 
 def _decoded(text: str, path: str) -> bytes:
-    """The bytes of a value in base64, in which line ends do not count."""
     try:
         return base64.b64decode(text.replace("\r", "").replace("\n", ""), validate=True)
     except (binascii.Error, ValueError):
-        # The cause would hold the text, and the text is a secret.
+        # Suppress the cause, which would contain secrets.
         raise DockerFileError(f"{path} holds an “auth” that is not base64") from None
 
 
 def _prefix(key: str) -> RepositoryPrefix | None:
-    """What a key stands for, or None when it is nothing that any repository could match."""
     try:
         return RepositoryPrefix.parse(key)
     except RepositoryAddressError:
@@ -116,7 +114,7 @@ def _prefix(key: str) -> RepositoryPrefix | None:
 
 
 def _credential(decoded: bytes, key: str, path: str) -> BasicCredential | UselessCredential:
-    """User name and password, which a colon divides. Bytes that are not UTF-8 stay what they are as surrogates."""
+    """Parse `username:password`, preserving invalid UTF-8 as surrogates."""
     username, colon, password = decoded.decode("utf-8", "surrogateescape").partition(":")
     if not colon:
         return UselessCredential(message=f"the entry “{key}” of {path} is no user name and password")

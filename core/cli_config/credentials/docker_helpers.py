@@ -1,4 +1,4 @@
-"""Docker credential helpers: programs `docker-credential-NAME` that know user names and passwords for registries."""
+"""Find and query `docker-credential-NAME` helpers."""
 
 from __future__ import annotations
 
@@ -16,18 +16,14 @@ from lockwarden.core.values.secret import Secret
 
 _PREFIX: Final = "docker-credential-"
 _NOTHING_KNOWN: Final = b"credentials not found in native keychain"
-_TOKEN_USER: Final = "<token>"  # noqa: S105 - what a helper says when it hands out a token of another kind
+_TOKEN_USER: Final = "<token>"  # noqa: S105 - the username that marks an identity token
 _WINDOWS_ENDINGS: Final = ".COM;.EXE;.BAT;.CMD"
 
 
 def find_docker_helper(name: str, environ: Mapping[str, str], *, windows: bool = False) -> Path | None:
-    """The first program of the helper's name in the absolute folders of the PATH, or None.
-
-    Relative folders, the current one among them, are passed over: what lies in a checked-out repository is never run
-    because a PATH says `.`.
-    """
-    endings = environ.get("PATHEXT", _WINDOWS_ENDINGS).split(";") if windows else [""]
-    return find_program(_PREFIX + name, environ, separator=";" if windows else ":", endings=endings)
+    """Find a helper on PATH. Relative entries are skipped so that a program in the checkout is never run."""
+    extensions = environ.get("PATHEXT", _WINDOWS_ENDINGS).split(";") if windows else [""]
+    return find_program(_PREFIX + name, environ, separator=";" if windows else ":", endings=extensions)
 
 
 def ask_docker_helper(
@@ -39,9 +35,9 @@ def ask_docker_helper(
     windows: bool = False,
     limits: HelperLimits | None = None,
 ) -> BasicCredential | None:
-    """The helper's credential for a registry; None when it answered that it has none. It blocks.
+    """Return the helper's credential for a registry, or None if it has none. Blocks until the helper exits.
 
-    Raises NoAnswerError when there is no such program, when it could not be asked, and when its answer is unusable.
+    Raises NoAnswerError if the helper is missing, fails or returns invalid output.
     """
     if not valid_helper_name(name):
         raise failure(
@@ -53,8 +49,8 @@ def ask_docker_helper(
         raise failure(
             _PREFIX + name, missing, code=ProblemCode.HELPER_MISSING, hint="install it, or remove its configuration"
         )
-    given = f"https://{domain}".encode()
-    output = run_helper(program, ("get",), environ=environ, folder=folder, given=given, limits=limits)
+    stdin = f"https://{domain}".encode()
+    output = run_helper(program, ("get",), environ=environ, folder=folder, given=stdin, limits=limits)
     if output.exit_code:
         if output.printed.strip() == _NOTHING_KNOWN:
             return None
@@ -66,10 +62,10 @@ _CORRECT_NAME: Final = "NAME in credsStore or credHelpers stands for the program
 
 
 def _credential(program: Path, printed: bytes) -> BasicCredential | None:
-    answer = json_object(printed)
-    if answer is None:
+    response = json_object(printed)
+    if response is None:
         raise failure(program, "answered something that is no JSON object", code=ProblemCode.HELPER_GARBAGE)
-    members = {key.lower(): value for key, value in answer.items()}
+    members = {key.lower(): value for key, value in response.items()}
     username, secret = members.get("username") or "", members.get("secret") or ""
     if not (isinstance(username, str) and isinstance(secret, str)):
         raise failure(program, "answered a user name or a secret that is no text", code=ProblemCode.HELPER_GARBAGE)

@@ -1,6 +1,6 @@
-"""Runs programs that know credentials, with bounds: no shell, little input, limited time and output.
+"""Run credentials helpers without a shell and with time and output limits.
 
-What such a program prints may be a secret, so that no message ever repeats it.
+Helper output may contain secrets and never appears in messages.
 """
 
 from __future__ import annotations
@@ -21,23 +21,22 @@ _TRY_YOURSELF: Final = "run it yourself to see what it says"
 
 
 class HelperLimits(Struct, frozen=True, kw_only=True):
-    """How much one run may ask for."""
+    """Resource limits for one helper invocation."""
 
     seconds: float = 30.0
-    """Some helpers ask a person to unlock a key ring."""
+    """Long enough for the user to unlock a keyring."""
     output_bytes: int = 64 * 1024
-    """Of each of its two streams."""
+    """Applies separately to stdout and stderr."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
 class HelperOutput:
-    """How a program ended and what it printed, which may be a secret."""
+    """A helper's exit status and output, which may contain secrets."""
 
     exit_code: int
     """Negative for a signal."""
     printed: bytes
     complained: bool
-    """Whether it wrote anything for people."""
 
 
 def run_helper(
@@ -49,34 +48,33 @@ def run_helper(
     given: bytes = b"",
     limits: HelperLimits | None = None,
 ) -> HelperOutput:
-    """Run a program to its end and hand back what it printed; it gets `given` as input and nothing else. It blocks.
+    """Run a helper to completion and return its output, whatever the exit code.
 
-    Raises NoAnswerError when it cannot be started, needs too long or prints too much; then it has been killed with all
-    that it started. Any exit code is a result.
+    Raises NoAnswerError if it cannot start or exceeds a limit. In the latter case, its process group is killed.
     """
     limits = limits or HelperLimits()
-    within = programs.Bounds(
+    process_limits = programs.Bounds(
         seconds=limits.seconds, output_bytes=limits.output_bytes, complaint_bytes=limits.output_bytes
     )
-    where = folder if folder.is_dir() else None
+    cwd = folder if folder.is_dir() else None
     command = (str(program), *arguments)
     try:
-        ended = programs.run(command, environ=environ, folder=where, given=given, bounds=within)
+        result = programs.run(command, environ=environ, folder=cwd, given=given, bounds=process_limits)
     except NotStartedError as error:
         raise failure(program, f"cannot be started: {error}", code=ProblemCode.HELPER_NOT_STARTED) from error
     except ProgramStoppedError as error:
         raise _stopped(error.stop, program, limits) from error
-    return HelperOutput(exit_code=ended.exit_code, printed=ended.printed, complained=bool(ended.complaint))
+    return HelperOutput(exit_code=result.exit_code, printed=result.printed, complained=bool(result.complaint))
 
 
 def failure(program: Path | str, what: str, *, code: ProblemCode, hint: str = _TRY_YOURSELF) -> NoAnswerError:
-    """The error of a program that could not be asked; `what` continues a sentence that starts with its name."""
+    """Build a helper error. `reason` completes a sentence that starts with the helper's name."""
     return NoAnswerError(f"the credentials helper {program} {what}", stage=Stage.CREDENTIALS, code=code, hint=hint)
 
 
 def _stopped(stop: Stop, program: Path, limits: HelperLimits) -> NoAnswerError:
     if stop is Stop.SIZE:
-        what = f"printed more than {limits.output_bytes} bytes and was ended"
-        return failure(program, what, code=ProblemCode.HELPER_OUTPUT)
-    what = f"did not end within {limits.seconds:g} seconds and was ended"
-    return failure(program, what, code=ProblemCode.HELPER_TIMEOUT)
+        reason = f"printed more than {limits.output_bytes} bytes and was ended"
+        return failure(program, reason, code=ProblemCode.HELPER_OUTPUT)
+    reason = f"did not end within {limits.seconds:g} seconds and was ended"
+    return failure(program, reason, code=ProblemCode.HELPER_TIMEOUT)

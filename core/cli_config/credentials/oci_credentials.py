@@ -1,7 +1,4 @@
-"""Finds the credentials for a repository in an OCI registry: reads the files, chooses, and asks the helper if need be.
-
-Tokens for registries of providers play no part here.
-"""
+"""Look up OCI credentials in configuration files and helpers. Provider registry tokens are not used."""
 
 from __future__ import annotations
 
@@ -32,86 +29,85 @@ from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
 AskDockerHelper = Callable[[str, str], BasicCredential | None]
-"""Asks the helper of a name about a registry's domain; raises NoAnswerError."""
+"""Takes a helper name and a registry domain. Raises NoAnswerError."""
 
 
 class OciAnswer(Struct, frozen=True, kw_only=True):
-    """The credentials for one repository, and who knew them. They are for the asked domain and no other."""
+    """A repository's credentials and their source. They are valid only for the requested domain."""
 
     credential: BasicCredential | TokenCredential | None
-    """None to ask anonymously."""
+    """None for anonymous access."""
     candidate: OciCandidate | None
-    """Where they come from; also the helper that had none. None when nothing is configured for the repository."""
+    """The selected source, even if it is a helper that returned nothing. None if no source matches."""
 
     @property
     def shown(self) -> str:
-        """Where the credentials come from, or that there are none; without any secret."""
+        """The source of the credentials for display. Contains no secrets."""
         if self.candidate is None:
             return "anonymous"
         return self.candidate.shown if self.credential else f"anonymous: nothing known to {self.candidate.shown}"
 
 
 class ContainerFiles(Struct, frozen=True, kw_only=True):
-    """The container tools' files that count."""
+    """The Docker-style credential files in effect."""
 
     files: tuple[DockerFile, ...] = ()
     warning: str = ""
-    """Why none of the files that were found counts, when one of them cannot be used."""
+    """Set if a discovered file is unusable, in which case all discovered files are ignored."""
     error: str = ""
-    """Why no lookup can succeed: a file that the configuration names cannot be used."""
+    """Set if an explicitly configured file is unusable, in which case every lookup fails."""
 
 
 def read_container_files(
     config: CliConfig, standard_places: Sequence[PurePath], files: ConfigFiles = ON_DISK
 ) -> ContainerFiles:
-    """Read the files that the configuration names, or else those in the standard places. It blocks.
+    """Read the configured credential files, or else `default_paths`. Performs blocking I/O.
 
-    It never raises but for what `files` says of a file in a change's reach.
+    Raises only if `files` rejects an untrusted path.
     """
     defaults = config.oci_defaults
     if defaults is not None and not defaults.discover_ambient_credentials:
         return ContainerFiles()
-    named = None if defaults is None else defaults.docker_style_config_files
-    found: list[DockerFile] = []
-    troubles: list[str] = []
-    for path in map(Path, standard_places if named is None else named):
+    explicit_paths = None if defaults is None else defaults.docker_style_config_files
+    parsed: list[DockerFile] = []
+    errors: list[str] = []
+    for path in map(Path, standard_places if explicit_paths is None else explicit_paths):
         try:
             file = read_docker_file(path, files)
         except DockerFileError as error:
-            troubles.append(str(error))
+            errors.append(str(error))
             continue
         if file is not None:
-            found.append(file)
-        elif named is not None:
-            troubles.append(f"{path} does not exist, although the configuration names it")
-    if not troubles:
-        return ContainerFiles(files=tuple(found))
-    text = "; ".join(troubles)
-    return ContainerFiles(warning=text) if named is None else ContainerFiles(error=text)
+            parsed.append(file)
+        elif explicit_paths is not None:
+            errors.append(f"{path} does not exist, although the configuration names it")
+    if not errors:
+        return ContainerFiles(files=tuple(parsed))
+    text = "; ".join(errors)
+    return ContainerFiles(warning=text) if explicit_paths is None else ContainerFiles(error=text)
 
 
 @dataclass(slots=True)
 class OciCredentialStore:
-    """Knows the credentials of one configuration. Safe to use from several threads; every method may block."""
+    """Thread-safe OCI credential lookup for one CLI configuration. Every method may block."""
 
     config: CliConfig
     standard_places: Sequence[PurePath]
     ask_helper: AskDockerHelper
     where: ConfigFiles = ON_DISK
-    """Where the files are read."""
     _lock: Lock = field(default_factory=Lock)
     _files: ContainerFiles | None = None
     _answers: dict[tuple[str, str], BasicCredential | NoAnswerError | None] = field(default_factory=dict, repr=False)
 
     def files(self) -> ContainerFiles:
-        """The container tools' files, which are read once."""
+        """Return the Docker-style credential files, reading them on first use."""
         with self._lock:
             if self._files is None:
                 self._files = read_container_files(self.config, self.standard_places, self.where)
             return self._files
 
     def candidates(self, domain: str, repository: str) -> tuple[OciCandidate | MalformedEntry, ...]:
-        """Every source that is meant for a repository, in the order in which equals win. No helper is asked."""
+        """List the sources that match a repository, in tie-breaking order. Runs no helpers."""
         config = self.config
         return tuple(
             candidates_for(
@@ -124,11 +120,11 @@ class OciCredentialStore:
         )
 
     def find(self, domain: str, repository: str) -> OciAnswer:
-        """The credentials for a repository; `domain` has the port that its address has.
+        """Return the credentials for a repository. `domain` includes the port, if any.
 
-        A helper that has none means anonymous, never a less specific source. Raises NoAnswerError when the chosen
-        helper could not be asked, when a source that is meant for the repository cannot be used and another one could,
-        and when a file that the configuration names cannot be used.
+        If the selected helper has none, access is anonymous, with no fallback to a less specific source. Raises
+        NoAnswerError if that helper fails, if both malformed and usable sources match, or if a configured file is
+        unusable.
         """
         if error := self.files().error:
             raise _unusable(domain, error, "correct docker_style_config_files in oci_default_credentials")
@@ -153,10 +149,10 @@ class OciCredentialStore:
                     self._answers[name, domain] = self.ask_helper(name, domain)
                 except NoAnswerError as error:
                     self._answers[name, domain] = error
-            answer = self._answers[name, domain]
-        if isinstance(answer, NoAnswerError):
-            raise answer
-        return answer
+            result = self._answers[name, domain]
+        if isinstance(result, NoAnswerError):
+            raise result
+        return result
 
 
 def _unusable(domain: str, why: str, hint: str) -> NoAnswerError:

@@ -1,8 +1,8 @@
-"""Chooses the credentials for a repository in an OCI registry. It asks nobody: a helper that is chosen is only named.
+"""Select the credential source for an OCI repository, without running helpers.
 
-The most specific source wins: one for the longest part of the repository's path, then one for its registry, then one
-for all registries. Of equals, the first one wins: `oci_credentials` blocks, the helper of `oci_default_credentials`,
-then the files in their order, and in a file `auths`, `credHelpers`, `credsStore`.
+The most specific source wins: longest repository prefix, then registry, then global. Ties go to `oci_credentials`
+blocks, then the `oci_default_credentials` helper, then the files in order. Within a file, the order is `auths`,
+`credHelpers`, `credsStore`.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ from lockwarden.core.cli_config.parser.settings import (
 from lockwarden.core.values.origins import Origin
 
 _FOR_ALL: Final = -1
-"""Less specific than any registry, which has 0 segments of a path."""
+"""Ranks below a registry match, which has zero path segments."""
 
 
 class OciSource(StrEnum):
-    """The kinds of places that know credentials for OCI registries."""
+    """Kinds of OCI credential source."""
 
     BLOCK = "oci_credentials block"
     DEFAULT_HELPER = "oci_default_credentials helper"
@@ -39,7 +39,7 @@ class OciSource(StrEnum):
 
 
 class OciCandidate(Struct, frozen=True, kw_only=True):
-    """A source of credentials that is meant for a repository."""
+    """A usable credential source that matches a repository."""
 
     specificity: int
     credential: UsableCredential
@@ -48,13 +48,13 @@ class OciCandidate(Struct, frozen=True, kw_only=True):
 
     @property
     def shown(self) -> str:
-        """What it is and where it stands, without any secret."""
+        """The source of the credentials for display. Contains no secrets."""
         helper = f" “{self.credential.name}”" if isinstance(self.credential, HelperCredential) else ""
         return f"{self.source}{helper} ({self.origin})"
 
 
 class MalformedEntry(Struct, frozen=True, kw_only=True):
-    """A source that is meant for a repository and holds nothing that could be used."""
+    """A matching credential source with unusable contents."""
 
     message: str
     source: OciSource
@@ -62,12 +62,12 @@ class MalformedEntry(Struct, frozen=True, kw_only=True):
 
     @property
     def shown(self) -> str:
-        """What it is and where it stands, without any secret."""
+        """The source of the credentials for display. Contains no secrets."""
         return f"{self.source} ({self.origin}), which cannot be used"
 
 
 class MalformedEntryError(Exception):
-    """A source that is meant for the repository holds nothing usable although others do; the lookup fails."""
+    """The lookup failed because a malformed source matched alongside a usable one."""
 
     def __init__(self, entry: MalformedEntry) -> None:
         super().__init__(entry.message)
@@ -75,9 +75,9 @@ class MalformedEntryError(Exception):
 
 
 def choose(candidates: Iterable[OciCandidate | MalformedEntry]) -> OciCandidate | None:
-    """The candidate that is used; None when there is none that could be.
+    """Return the most specific usable candidate, or None.
 
-    Raises MalformedEntryError when one holds nothing usable and another one does, whichever is the more specific.
+    Raises MalformedEntryError if there are both malformed and usable candidates, regardless of specificity.
     """
     chosen: OciCandidate | None = None
     malformed: MalformedEntry | None = None
@@ -99,7 +99,7 @@ def candidates_for(
     defaults: OciDefaults | None,
     files: Sequence[DockerFile],
 ) -> Iterator[OciCandidate | MalformedEntry]:
-    """Every source that is meant for a repository, in the order in which equals win."""
+    """Yield the sources that match a repository, in tie-breaking order."""
     for block in blocks:
         segments = block.prefix.matched_segments(domain, repository)
         if segments is not None:
@@ -121,8 +121,8 @@ def _of_file(file: DockerFile, domain: str, repository: str) -> Iterator[OciCand
         segments = entry.prefix.matched_segments(domain, repository)
         if segments is not None:
             yield _candidate(segments, entry.credential, OciSource.AUTHS, origin)
-    for helped, name in file.helpers:
-        if helped == domain:
+    for helper_domain, name in file.helpers:
+        if helper_domain == domain:
             helper = HelperCredential(name=name)
             yield OciCandidate(specificity=0, credential=helper, source=OciSource.CRED_HELPERS, origin=origin)
     if file.store:

@@ -1,4 +1,4 @@
-"""Credentials helpers of the clients: programs `terraform-credentials-NAME` that know tokens for hosts."""
+"""Find and query `terraform-credentials-NAME` helpers."""
 
 from __future__ import annotations
 
@@ -21,25 +21,26 @@ _UNVERSIONED: Final = "0.0.0"
 
 
 class HelperProgram(Struct, frozen=True, kw_only=True):
-    """Where the program of a helper is, and what it has to be told before the question itself."""
+    """A helper executable and the configured arguments that precede `get HOST`."""
 
     path: Path
     arguments: tuple[Secret, ...]
 
 
 def find_service_helper(helper: CredentialsHelper, folders: Sequence[PurePath]) -> HelperProgram | None:
-    """The newest program of the helper's name, of the first folder where versions are equal; None when there is none.
+    """Return the newest version of the helper, preferring earlier directories on ties.
 
-    The clients go on without credentials then. Whether it can be run is not looked at.
+    Returns None if it is not installed, in which case the clients continue without credentials. Does not check that the
+    file is executable.
     """
-    found: list[tuple[Version, int, Path]] = []
+    candidates: list[tuple[Version, int, Path]] = []
     for order, path in enumerate(_candidates(folders)):
         version = _version_for(path.name.lower(), helper.name)
         if version is not None:
-            found.append((version, -order, path))
-    if not found:
+            candidates.append((version, -order, path))
+    if not candidates:
         return None
-    newest = max(found, key=lambda each: (each[0].order_key, each[1]))
+    newest = max(candidates, key=lambda candidate: (candidate[0].order_key, candidate[1]))
     return HelperProgram(path=newest[2], arguments=helper.arguments)
 
 
@@ -51,24 +52,26 @@ def ask_service_helper(
     folder: Path,
     limits: HelperLimits | None = None,
 ) -> Secret | None:
-    """The program's token for a host in comparison form; None when it answered that it has none. It blocks.
+    """Return the helper's token for a normalized host, or None if it has none. Blocks until the helper exits.
 
-    Raises NoAnswerError when it could not be asked or did not answer in the form that the clients understand.
+    Raises NoAnswerError if the helper fails or returns invalid output.
     """
     arguments = (*(argument.expose() for argument in program.arguments), "get", host)
     output = run_helper(program.path, arguments, environ=environ, folder=folder, limits=limits)
     if output.exit_code:
-        said = "and said why" if output.complained else "and said nothing"
-        raise failure(program.path, f"failed with exit code {output.exit_code} {said}", code=ProblemCode.HELPER_FAILED)
-    answer = json_object(output.printed)
-    if answer is None:
+        detail = "and said why" if output.complained else "and said nothing"
+        raise failure(
+            program.path, f"failed with exit code {output.exit_code} {detail}", code=ProblemCode.HELPER_FAILED
+        )
+    response = json_object(output.printed)
+    if response is None:
         raise failure(program.path, "answered something that is no JSON object", code=ProblemCode.HELPER_GARBAGE)
-    token = answer.get("token")
+    token = response.get("token")
     return Secret(token) if isinstance(token, str) else None
 
 
 def json_object(printed: bytes) -> dict[str, object] | None:
-    """The object that a program printed, or None when that is no JSON object; `null` is an empty one."""
+    """Parse a JSON object, treating `null` as empty. Return None for anything else."""
     try:
         value = json.loads(printed, parse_constant=_refuse_constant)
     except (ValueError, RecursionError):
@@ -83,10 +86,9 @@ def _refuse_constant(name: str) -> NoReturn:
 
 
 def _candidates(folders: Iterable[PurePath]) -> Iterator[Path]:
-    """The files whose name may be that of a helper, folder by folder."""
-    for folder in folders:
-        for name in _names(Path(folder)):
-            path = Path(folder, name)
+    for directory in folders:
+        for name in _names(Path(directory)):
+            path = Path(directory, name)
             if name.startswith(_PREFIX) and not path.is_dir() and path.exists():
                 yield path.absolute()
 
@@ -99,9 +101,9 @@ def _names(folder: Path) -> list[str]:
 
 
 def _version_for(name: str, wanted: str) -> Version | None:
-    """The version in a file's name, in lower case, when the file is the program of a helper."""
-    found, _, version = name.removeprefix(_PREFIX).removesuffix(".exe").partition("_v")
-    if found != wanted:
+    """Return the version in a lower-case filename, or None if the file is not the expected helper."""
+    helper_name, _, version = name.removeprefix(_PREFIX).removesuffix(".exe").partition("_v")
+    if helper_name != wanted:
         return None
     try:
         return Version.parse(version.partition("_x")[0] or _UNVERSIONED)

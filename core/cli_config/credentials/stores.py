@@ -1,4 +1,4 @@
-"""Puts tokens and OCI credentials together with the real helper programs of a machine."""
+"""Create credential stores backed by the installed helper programs."""
 
 from __future__ import annotations
 
@@ -18,22 +18,22 @@ if TYPE_CHECKING:
 
 
 def token_store(config: CliConfig, surroundings: Surroundings, *, limits: HelperLimits | None = None) -> TokenStore:
-    """The tokens for hosts. It looks for the helper's program, which is run when a host needs it."""
+    """Create the registry token store. The helper is located now and run on demand."""
     program = find_helper(config, surroundings)
     if program is None:
         return TokenStore(config, surroundings.environ)
 
-    def ask(host: str) -> Secret | None:
+    def query_helper(host: str) -> Secret | None:
         from lockwarden.core.cli_config.credentials.service_helpers import ask_service_helper
 
-        folder = _home(surroundings)
-        return ask_service_helper(program, host, environ=surroundings.environ, folder=folder, limits=limits)
+        directory = _home(surroundings)
+        return ask_service_helper(program, host, environ=surroundings.environ, folder=directory, limits=limits)
 
-    return TokenStore(config, surroundings.environ, ask_helper=ask)
+    return TokenStore(config, surroundings.environ, ask_helper=query_helper)
 
 
 def find_helper(config: CliConfig, surroundings: Surroundings) -> HelperProgram | None:
-    """The program of the configured credentials helper; None when there is none, which the clients pass over."""
+    """Locate the configured credentials helper. As in the clients, a missing helper is not an error."""
     helper = config.credentials_helper
     if helper is None:
         return None
@@ -49,9 +49,9 @@ def oci_credential_store(
     limits: HelperLimits | None = None,
     files: ConfigFiles = ON_DISK,
 ) -> OciCredentialStore:
-    """The credentials for OCI registries. Files are read, and helpers run, when the first repository needs them."""
+    """Create the OCI credential store. Files are read and helpers run on demand."""
 
-    def ask(name: str, domain: str) -> BasicCredential | None:
+    def query_helper(name: str, domain: str) -> BasicCredential | None:
         from lockwarden.core.cli_config.credentials.docker_helpers import ask_docker_helper
 
         return ask_docker_helper(
@@ -65,9 +65,9 @@ def oci_credential_store(
 
     from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
 
-    return OciCredentialStore(config, container_auth_files(surroundings), ask, where=files)
+    return OciCredentialStore(config, container_auth_files(surroundings), query_helper, where=files)
 
 
 def _home(surroundings: Surroundings) -> Path:
-    """Where helpers work: never in the folder that is audited."""
+    """Prefer the home directory, so that helpers do not run in the audited directory."""
     return Path(surroundings.home or surroundings.directory)

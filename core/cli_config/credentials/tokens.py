@@ -1,7 +1,7 @@
-"""Finds the token for a host: environment variables, then `credentials` blocks, then the credentials helper.
+"""Look up a host's token in environment variables, then `credentials` blocks, then the credentials helper.
 
-The first place that knows the host decides, also by knowing that there is no token. Hosts are in comparison form, with
-the port unless it is 443.
+The first source with an entry for the host wins, even if the entry has no token. Hosts are normalized and include the
+port unless it is 443.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from lockwarden.core.values.secret import Secret
 PREFIX: Final = "TF_TOKEN_"
 _ACE: Final = "xn--"
 _DEVIATIONS: Final = str.maketrans({"ß": "ss", "ẞ": "ss", "ς": "\u03c3", "\u200c": None, "\u200d": None})
-"""What the clients' first, tolerant reading of a variable's name turns these letters into."""
+"""IDNA deviation characters, mapped as the clients map them in variable names."""
 
 
 class TokenSource(StrEnum):
-    """The kinds of places that know tokens."""
+    """Kinds of token source."""
 
     VARIABLE = "environment variable"
     BLOCK = "credentials block"
@@ -35,26 +35,26 @@ class TokenSource(StrEnum):
 
 
 class HostToken(Struct, frozen=True, kw_only=True):
-    """What the place that knows a host says. With no token the host is asked without one."""
+    """A host's token and its source. If `token` is None, requests are anonymous."""
 
     token: Secret | None
     source: TokenSource
     origin: Origin
-    """The variable, the block, or the block that names the helper."""
+    """The variable, `credentials` block or `credentials_helper` block."""
 
     def __str__(self) -> str:
         return f"{self.source} ({self.origin})"
 
 
 AskHelper = Callable[[str], Secret | None]
-"""Asks the credentials helper about a host; raises NoAnswerError."""
+"""Queries the credentials helper for a host. Raises NoAnswerError."""
 
 
 class TokenStore:
-    """Knows the tokens of one configuration and environment. Safe to use from several threads; it may block."""
+    """Thread-safe token lookup for one configuration and environment. Lookups may block."""
 
     def __init__(self, config: CliConfig, environ: Mapping[str, str], *, ask_helper: AskHelper | None = None) -> None:
-        """Without `ask_helper` there is no helper, or its program was not found, which the clients pass over."""
+        """`query_helper` is None if no helper is configured or installed."""
         self._config = config
         self._environ = environ
         self._ask_helper = ask_helper
@@ -62,9 +62,9 @@ class TokenStore:
         self._answers: dict[str, Secret | NoAnswerError | None] = {}
 
     def find(self, host: str) -> HostToken | None:
-        """What is known of a host; None when no place knows it.
+        """Return the host's entry, or None.
 
-        Raises NoAnswerError when only the helper could know and it could not be asked; it is asked once for each host.
+        The helper runs at most once per host, and raises NoAnswerError on failure.
         """
         if (variable := self.variables.get(host)) is not None:
             return variable
@@ -77,20 +77,20 @@ class TokenStore:
         return None if token is None else HostToken(token=token, source=TokenSource.HELPER, origin=helper.origin)
 
     def __call__(self, host: str, /) -> str | None:
-        """The token itself, as the HTTP client wants it. Raises NoAnswerError."""
-        found = self.find(host)
-        return found.token.expose() if found is not None and found.token is not None else None
+        """Return the raw token for the HTTP client. Raises NoAnswerError."""
+        entry = self.find(host)
+        return entry.token.expose() if entry is not None and entry.token is not None else None
 
     @cached_property
     def variables(self) -> Mapping[str, HostToken]:
-        """The hosts that variables have tokens for; of several variables for one host the last one counts."""
-        found: dict[str, HostToken] = {}
+        """Tokens from environment variables, by host. The last variable for a host wins."""
+        tokens: dict[str, HostToken] = {}
         for name, value in self._environ.items():
             host = host_of_variable(name)
             if host is not None:
                 origin = Origin.of_variable(name)
-                found[host.ascii] = HostToken(token=Secret(value), source=TokenSource.VARIABLE, origin=origin)
-        return found
+                tokens[host.ascii] = HostToken(token=Secret(value), source=TokenSource.VARIABLE, origin=origin)
+        return tokens
 
     def _block_of(self, host: str) -> ServiceCredentials | None:
         blocks = reversed(self._config.credentials)
@@ -103,30 +103,30 @@ class TokenStore:
                     self._answers[host] = ask(host)
                 except NoAnswerError as error:
                     self._answers[host] = error
-            answer = self._answers[host]
-        if isinstance(answer, NoAnswerError):
-            raise answer
-        return answer
+            result = self._answers[host]
+        if isinstance(result, NoAnswerError):
+            raise result
+        return result
 
 
 def host_of_variable(name: str) -> Hostname | None:
-    """The host that a variable called `TF_TOKEN_…` is for, or None when it is no such variable or names no host.
+    """Return the host of a `TF_TOKEN_*` variable, or None if the name does not encode one.
 
-    Behind the prefix, two underscores stand for a dash and one for a dot; Unicode and punycode are both understood.
+    `__` encodes a hyphen and `_` a dot. Both Unicode and Punycode are accepted.
     """
     if not name.startswith(PREFIX):
         return None
-    written = name.removeprefix(PREFIX).replace("__", "-").replace("_", ".")
-    host, colon, port = written.partition(":")
-    readable = ".".join(map(_readable, host.split(".")))
+    authority = name.removeprefix(PREFIX).replace("__", "-").replace("_", ".")
+    host, colon, port = authority.partition(":")
+    unicode_host = ".".join(map(_readable, host.split(".")))
     try:
-        return Hostname.parse(readable + colon + port)
+        return Hostname.parse(unicode_host + colon + port)
     except InvalidAddressError:
         return None
 
 
 def _readable(label: str) -> str:
-    """A part of a host name without punycode."""
+    """Convert a hostname label from Punycode to Unicode."""
     lowered = label.lower()
     if not lowered.startswith(_ACE):
         return label.translate(_DEVIATIONS)

@@ -1,7 +1,7 @@
-"""Turns items of a file into values of the types that a setting needs, as liberally as the clients do.
+"""Decode HCL items into typed values with the same leniency as Terraform and OpenTofu.
 
-A whole number counts as a text, a text that holds a number as a number; names match in any case; of an argument that
-is set twice, the last one counts. Everything else is a problem with a line.
+Integers and numeric strings are interchangeable, names are case-insensitive, and the last duplicate argument wins. Any
+other type mismatch raises DecodeProblem.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _LARGEST: Final = 2**63 - 1
 
 
 class DecodeProblem(Exception):  # noqa: N818
-    """A value has the wrong type, at this line."""
+    """A value has the wrong type."""
 
     def __init__(self, line: int, message: str) -> None:
         super().__init__(message)
@@ -29,81 +29,81 @@ class DecodeProblem(Exception):  # noqa: N818
 
 
 def named(items: Iterable[HclItem], name: str) -> Iterator[HclItem]:
-    """The items of a name, written in any case."""
-    wanted = name.casefold()
-    return (item for item in items if item.name.casefold() == wanted)
+    """Yield the items with this name, ignoring case."""
+    folded = name.casefold()
+    return (item for item in items if item.name.casefold() == folded)
 
 
 def unknown(items: Iterable[HclItem], known: Iterable[str]) -> Iterator[HclItem]:
-    """The items whose name is none of the known ones."""
+    """Yield the items whose name is not in `known`, ignoring case."""
     names = {name.casefold() for name in known}
     return (item for item in items if item.name.casefold() not in names)
 
 
 def last_text(items: Iterable[HclItem], name: str) -> tuple[str, int] | None:
-    """The text that an argument is set to, and its line, or None when it is not there. Raises DecodeProblem."""
-    found = None
+    """Return a string argument's value and line, or None if unset."""
+    result = None
     for item in named(items, name):
-        found = (text_of(_value(item), name), item.line)
-    return found
+        result = (text_of(_value(item), name), item.line)
+    return result
 
 
 def last_number(items: Iterable[HclItem], name: str) -> tuple[int, int] | None:
-    """The whole number that an argument is set to, and its line. Raises DecodeProblem."""
-    found = None
+    """Return an integer argument's value and line, or None if unset."""
+    result = None
     for item in named(items, name):
-        found = (_number_of(_value(item), name), item.line)
-    return found
+        result = (_number_of(_value(item), name), item.line)
+    return result
 
 
 def last_bool(items: Iterable[HclItem], name: str) -> tuple[bool, int] | None:
-    """The truth value that an argument is set to, and its line. Raises DecodeProblem; `"true"` is a text."""
-    found = None
+    """Return a boolean argument's value and line, or None if unset. The string `"true"` is rejected."""
+    result = None
     for item in named(items, name):
         value = _value(item)
         if not (isinstance(value, Literal) and value.kind is LiteralKind.BOOL):
             raise _wrong_type(value, name, "true or false without quotation marks")
-        found = (value.value == "true", item.line)
-    return found
+        result = (value.value == "true", item.line)
+    return result
 
 
 def all_texts(items: Iterable[HclItem], name: str) -> tuple[str, ...] | None:
-    """The texts of a list, of all of them when it is set more than once. Raises DecodeProblem."""
-    found: tuple[str, ...] | None = None
+    """Concatenate every string list assigned to an argument. Return None if unset."""
+    result: tuple[str, ...] | None = None
     for item in named(items, name):
-        found = (found or ()) + _texts_of(_value(item), name)
-    return found
+        result = (result or ()) + _texts_of(_value(item), name)
+    return result
 
 
 def last_texts(items: Iterable[HclItem], name: str) -> tuple[tuple[str, ...], int] | None:
-    """The texts of the list that is set last, and its line. Raises DecodeProblem."""
-    found = None
+    """Return a string list argument's value and line, or None if unset."""
+    result = None
     for item in named(items, name):
-        found = (_texts_of(_value(item), name), item.line)
-    return found
+        result = (_texts_of(_value(item), name), item.line)
+    return result
 
 
 def text_of(value: Value, name: str) -> str:
-    """The value as a text. Raises DecodeProblem unless it is a text or a whole number."""
+    """Return a string or integer literal as a string."""
     if isinstance(value, Literal) and value.kind in (LiteralKind.TEXT, LiteralKind.NUMBER):
         return value.value
     raise _wrong_type(value, name, "a text")
 
 
 def labelled(items: Iterable[HclItem], name: str) -> Iterator[tuple[str, HclItem]]:
-    """The entries of a setting that has one label, each as its label and an item whose name is that label.
+    """Yield the label and item of each entry of a block type that takes one label.
 
-    Without labels, the arguments of the block are the entries, which come after those that have one. Raises
-    DecodeProblem for what is no block.
+    The arguments of an unlabelled block are treated as entries and come last. Raises DecodeProblem for a non-block
+    value.
     """
-    return (each for body in _bodies(items, name) for each in body)
+    return (entry for body in _bodies(items, name) for entry in body)
 
 
 def _bodies(items: Iterable[HclItem], name: str) -> Iterator[list[tuple[str, HclItem]]]:
-    """The entries as the clients come to them: all blocks with a label at once, then each block without by itself."""
+    """Yield entries in the clients' order: all labelled blocks together, then each unlabelled block separately."""
     blocks = tuple(named(items, name))
     yield [
-        (each.labels[0], HclItem(each.labels, each.value, each.line, each.assigned)) for each in blocks if each.labels
+        (item.labels[0], HclItem(item.labels, item.value, item.line, item.assigned)) for item in blocks if item.labels
     ]
     for block in blocks:
         if block.labels:
@@ -114,25 +114,24 @@ def _bodies(items: Iterable[HclItem], name: str) -> Iterator[list[tuple[str, Hcl
 
 
 def steps_of_each(items: Iterable[HclItem], name: str) -> Iterator[tuple[str, tuple[tuple[HclItem, ...], ...]]]:
-    """The same for each label, in the steps in which the clients read them.
+    """Yield each label with its entries, grouped into the steps in which the clients decode them.
 
-    Each step is of entries that are read as one. OpenTofu reads a step over those before it, so that the arguments of
-    all count, and Terraform in their place, so that the last step alone does. Entries with further labels, as objects
-    in JSON come to be read, are one step, behind which no other entry of the same body is read. Raises DecodeProblem.
+    OpenTofu merges each step into the previous ones, while Terraform keeps only the last. Entries with extra labels,
+    such as flattened JSON objects, form one step, after which the rest of that body is skipped.
     """
-    found: dict[str, tuple[tuple[HclItem, ...], ...]] = {}
+    steps_by_label: dict[str, tuple[tuple[HclItem, ...], ...]] = {}
     for body in _bodies(items, name):
         for label in dict.fromkeys(label for label, _ in body):
-            entries = [entry for each, entry in body if each == label]
+            entries = [entry for entry_label, entry in body if entry_label == label]
             plain = takewhile(lambda entry: not entry.labels, entries)
             nested = tuple(entry for entry in entries if entry.labels)
             steps = (*((entry,) for entry in plain), *((nested,) if nested else ()))
-            found[label] = (*found.get(label, ()), *steps)
-    yield from found.items()
+            steps_by_label[label] = (*steps_by_label.get(label, ()), *steps)
+    yield from steps_by_label.items()
 
 
 def entry_body(item: HclItem, name: str) -> tuple[HclItem, ...]:
-    """The arguments of an entry; further labels are read as nested blocks. Raises DecodeProblem."""
+    """Return an entry's arguments, treating extra labels as nested blocks."""
     if item.labels:
         return (HclItem(item.labels, item.value, item.line, item.assigned),)
     if not isinstance(item.value, HclBody):
@@ -141,7 +140,6 @@ def entry_body(item: HclItem, name: str) -> tuple[HclItem, ...]:
 
 
 def _value(item: HclItem) -> Value:
-    """The value of an argument. Raises DecodeProblem for a block with labels."""
     if item.labels:
         raise DecodeProblem(item.line, f"“{item.name}” is an argument and takes no labels")
     return item.value
@@ -164,7 +162,7 @@ def _number_of(value: Value, name: str) -> int:
 
 
 def _integer(text: str) -> int | None:
-    """The number that the clients read, in base 8, 10 or 16, or None when it is none or does not fit."""
+    """Parse an octal, decimal or hexadecimal int64. Return None if invalid or out of range."""
     match = _INTEGER.fullmatch(text)
     if match is None or len(text) > 64:
         return None
@@ -176,11 +174,11 @@ def _integer(text: str) -> int | None:
 def _wrong_type(value: Value, name: str, wanted: str) -> DecodeProblem:
     match value:
         case Literal():
-            found = str(value.kind)
+            actual = str(value.kind)
         case HclList():
-            found = "list"
+            actual = "list"
         case HclBody():
-            found = "block"
+            actual = "block"
         case _:
             assert_never(value)
-    return DecodeProblem(value.line, f"“{name}” needs {wanted}, not a {found}")
+    return DecodeProblem(value.line, f"“{name}” needs {wanted}, not a {actual}")

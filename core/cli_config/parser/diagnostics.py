@@ -1,4 +1,4 @@
-"""Collects what is wrong with one file and what in it has no effect."""
+"""Collect the diagnostics and ignored settings of a configuration file."""
 
 from __future__ import annotations
 
@@ -17,33 +17,32 @@ _TERRAFORM_ALONE: Final = "Terraform alone knows it, for its questions about new
 
 
 class ConfigurationDiagnostics:
-    """Two lists that grow while a file is read."""
+    """Accumulates problems while one file is parsed."""
 
     def __init__(self, path: str, clients: tuple[Client, ...] = (Client.OPENTOFU,)) -> None:
-        """`clients` are those that read the file; what names no host means another registry to each of them."""
+        """`clients` are those that read the file. They determine the default registry hosts."""
         self.path = path
         self.clients = clients
         self.diagnostics: list[Diagnostic] = []
         self.ignored: list[IgnoredSetting] = []
 
     def at(self, line: int) -> Origin:
-        """The origin of a line of the file."""
         return Origin.of_file(self.path, line)
 
     def error(self, line: int, summary: str, message: str, *, hint: str = "", unreadable: bool = False) -> None:
-        """Note something that the clients complain about."""
+        """Record a problem that the clients also report."""
         self._note(Severity.ERROR, line, summary, message, hint, unreadable=unreadable)
 
     def warning(self, line: int, summary: str, message: str, *, hint: str = "") -> None:
-        """Note something that the clients take in silence and that hardly means what it says."""
+        """Record a likely mistake that the clients silently accept."""
         self._note(Severity.WARNING, line, summary, message, hint)
 
     def note(self, line: int, summary: str, message: str, *, hint: str = "") -> None:
-        """Note something that is as it should be for one client and not for another."""
+        """Record a difference between Terraform and OpenTofu."""
         self._note(Severity.NOTE, line, summary, message, hint)
 
     def ignore(self, items: Iterable[HclItem], inside: str = "") -> None:
-        """Note settings that have no effect; `inside` names the blocks around them."""
+        """Record settings that have no effect. `inside` is the path of the enclosing blocks."""
         for item in items:
             kind = IgnoredKind.SETTING if isinstance(item.value, HclBody) or not inside else IgnoredKind.ARGUMENT
             name = ".".join(filter(None, (inside, *item.keys)))

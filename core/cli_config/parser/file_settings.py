@@ -1,4 +1,4 @@
-"""Reads the content of one file into settings."""
+"""Decode the settings of one CLI configuration file."""
 
 from __future__ import annotations
 
@@ -41,13 +41,12 @@ from lockwarden.core.values.secret import Secret
 _REFERENCE: Final = LatePattern(
     r"\$(?:\{(?P<braced>[^}]*)\}|(?P<broken>\{)|(?P<special>[*#$@!?0-9-])|(?P<plain>[A-Za-z0-9_]+))"
 )
-"""A variable inside of a text, `$NAME` or `${NAME}`, as the clients expand them in `plugin_cache_dir`."""
+"""Matches the `$NAME` and `${NAME}` references that the clients expand in `plugin_cache_dir`."""
 
 _CACHE: Final = "plugin_cache_dir"
 _MAY_BREAK: Final = "plugin_cache_may_break_dependency_lock_file"
 REGISTRY_PROTOCOLS: Final = "registry_protocols"
 _EXACT: Final = frozenset({installation.NAME, REGISTRY_PROTOCOLS, oci_blocks.CREDENTIALS, oci_blocks.DEFAULTS})
-"""Settings whose names the clients compare exactly."""
 _PROVIDERS: Final = "providers.v1"
 _ANY_CASE: Final = (_CACHE, _MAY_BREAK, "host", "credentials", "credentials_helper")
 
@@ -63,23 +62,23 @@ def read_settings(
     environ: Mapping[str, str],
     windows: bool = False,
 ) -> FileSettings:
-    """Everything that a file says; what is wrong and what has no effect goes to `diagnostics`.
+    """Decode a file's settings, adding problems and ignored settings to `diagnostics`.
 
-    A value of a wrong type in the older settings makes the whole file useless, as in the clients.
+    As in the clients, a type error in a legacy setting invalidates the whole file.
     """
     try:
-        older = _older_settings(document, diagnostics, environ)
+        legacy = _older_settings(document, diagnostics, environ)
     except DecodeProblem as problem:
         diagnostics.error(problem.line, f"Error parsing {document.path}", problem.message, unreadable=True)
         return FileSettings(path=document.path)
     _ignore_unknown(document, diagnostics)
     return FileSettings(
         path=document.path,
-        plugin_cache_dir=older.plugin_cache_dir,
-        plugin_cache_may_break_dependency_lock_file=older.plugin_cache_may_break_dependency_lock_file,
-        hosts=older.hosts,
-        credentials=older.credentials,
-        credentials_helpers=older.credentials_helpers,
+        plugin_cache_dir=legacy.plugin_cache_dir,
+        plugin_cache_may_break_dependency_lock_file=legacy.plugin_cache_may_break_dependency_lock_file,
+        hosts=legacy.hosts,
+        credentials=legacy.credentials,
+        credentials_helpers=legacy.credentials_helpers,
         registry_protocols=read_registry_protocols(document, diagnostics),
         provider_installations=installation.read_installations(document, diagnostics),
         oci_defaults=oci_blocks.read_oci_defaults(document, diagnostics, windows=windows),
@@ -92,11 +91,11 @@ def _older_settings(
 ) -> FileSettings:
     items = document.items
     cache = last_text(items, _CACHE)
-    folder = _expanded(cache[0], environ) if cache else ""
+    cache_dir = _expanded(cache[0], environ) if cache else ""
     may_break = last_bool(items, _MAY_BREAK)
     return FileSettings(
         path=document.path,
-        plugin_cache_dir=Setting(folder, diagnostics.at(cache[1])) if cache and folder else None,
+        plugin_cache_dir=Setting(cache_dir, diagnostics.at(cache[1])) if cache and cache_dir else None,
         plugin_cache_may_break_dependency_lock_file=may_break and Setting(may_break[0], diagnostics.at(may_break[1])),
         hosts=tuple(_hosts(items, diagnostics)),
         credentials=tuple(_credentials(items, diagnostics)),
@@ -105,21 +104,21 @@ def _older_settings(
 
 
 def _hosts(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostics) -> Iterator[HostServices]:
-    """The blocks of a file, one for each label; what Terraform reads of several otherwise than OpenTofu is noted."""
+    """Yield one `host` block per label, noting where Terraform and OpenTofu treat duplicates differently."""
     for label, steps in steps_of_each(items, "host"):
-        read = [_services(step, diagnostics) for step in steps]
-        together = {name: url for services in read for name, url in services.items()}
+        per_step = [_services(step, diagnostics) for step in steps]
+        merged = {name: url for services in per_step for name, url in services.items()}
         line = steps[-1][-1].line
-        for url in dict.fromkeys(services.get(_PROVIDERS) or "" for services in (together, read[-1])):
+        for url in dict.fromkeys(services.get(_PROVIDERS) or "" for services in (merged, per_step[-1])):
             _warn_of_url(url, line, diagnostics)
         block = HostServices(
             label=label,
             hostname=_hostname(label, "host", line, diagnostics),
-            services=MappingProxyType(together),
-            to_terraform=MappingProxyType(read[-1]),
+            services=MappingProxyType(merged),
+            to_terraform=MappingProxyType(per_step[-1]),
             origin=diagnostics.at(line),
         )
-        if block.hostname is not None and together != read[-1] and Client.TERRAFORM in diagnostics.clients:
+        if block.hostname is not None and merged != per_step[-1] and Client.TERRAFORM in diagnostics.clients:
             diagnostics.note(
                 line,
                 "Several host blocks for one host",
@@ -131,7 +130,6 @@ def _hosts(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostics) ->
 
 
 def _services(entries: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostics) -> dict[str, str | None]:
-    """The services of entries that are read as one."""
     services: dict[str, str | None] = {}
     for body in (entry_body(entry, 'host "HOST"') for entry in entries):
         for item in named(body, "services"):
@@ -143,30 +141,30 @@ def _services(entries: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostic
 
 
 def _warn_of_url(url: str, line: int, diagnostics: ConfigurationDiagnostics) -> None:
-    """Say where the clients really ask, who need the slash at the end as for a mirror. Of a registry alone it is so."""
+    """Warn if a provider registry URL lacks a trailing slash, which makes the clients drop its last segment."""
     base = asked_below(url)
     if not base or not url.partition("#")[0].partition("?")[0].removeprefix(base).strip():
         return
     from lockwarden.core.cli_config.parser.methods import warn_of_a_dropped_part, without_secrets
 
     try:
-        shown, below = without_secrets(url), without_secrets(base)
+        redacted_url, redacted_base = without_secrets(url), without_secrets(base)
     except ValueError:
-        return  # it cannot be asked at all, which is told where it is tried
-    warn_of_a_dropped_part(shown, below, line, diagnostics)
+        return  # An invalid URL is reported when it is requested.
+    warn_of_a_dropped_part(redacted_url, redacted_base, line, diagnostics)
 
 
 def _credentials(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostics) -> Iterator[ServiceCredentials]:
-    """The blocks of a file; two with one label are read as one, whose later argument counts."""
-    found: dict[str, dict[str, HclItem]] = {}
+    """Yield `credentials` blocks, merging those with the same label. Later arguments win."""
+    by_label: dict[str, dict[str, HclItem]] = {}
     lines: dict[str, int] = {}
     for label, entry in labelled(items, "credentials"):
-        known = found.setdefault(label, {})
+        merged = by_label.setdefault(label, {})
         lines.setdefault(label, entry.line)
         for item in entry_body(entry, 'credentials "HOST"'):
-            known[item.name] = item
+            merged[item.name] = item
             lines[label] = entry.line if item.name == "token" else lines[label]
-    for label, arguments in found.items():
+    for label, arguments in by_label.items():
         diagnostics.ignore((item for name, item in arguments.items() if name != "token"), "credentials")
         yield ServiceCredentials(
             label=label,
@@ -177,37 +175,36 @@ def _credentials(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnosti
 
 
 def _token(item: HclItem | None) -> Secret | None:
-    """The token, which must be a text."""
     text = None if item is None else _text(item)
     return None if text is None else Secret(text)
 
 
 def _text(item: HclItem) -> str | None:
-    """The value of an argument when it is written as a text, otherwise None."""
+    """Return the argument's value if it is a string literal, otherwise None."""
     value = item.value
     is_text = not item.labels and isinstance(value, Literal) and value.kind is LiteralKind.TEXT
     return value.value if is_text and isinstance(value, Literal) else None
 
 
 def _helpers(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostics) -> Iterator[CredentialsHelper]:
-    found: dict[str, CredentialsHelper] = {}
+    helpers: dict[str, CredentialsHelper] = {}
     for label, entry in labelled(items, "credentials_helper"):
         body = entry_body(entry, 'credentials_helper "NAME"')
         arguments = tuple(map(Secret, all_texts(body, "args") or ()))
         diagnostics.ignore(unknown(body, ("args",)), "credentials_helper")
-        found[label] = CredentialsHelper(name=label, arguments=arguments, origin=diagnostics.at(entry.line))
-    yield from found.values()
+        helpers[label] = CredentialsHelper(name=label, arguments=arguments, origin=diagnostics.at(entry.line))
+    yield from helpers.values()
 
 
 def _members(item: HclItem) -> dict[str, str | None]:
     if item.labels:
         return {item.labels[0]: None}
     inner = item.value.items if isinstance(item.value, HclBody) else ()
-    return {each.name: _text(each) for each in inner}
+    return {member.name: _text(member) for member in inner}
 
 
 def _hostname(label: str, name: str, line: int, diagnostics: ConfigurationDiagnostics) -> Hostname | None:
-    """The hostname that a label stands for; when it is none, that is complained about."""
+    """Parse a block label as a hostname. Record an error and return None if it is invalid."""
     try:
         return Hostname.parse(label)
     except InvalidAddressError as error:
@@ -218,30 +215,30 @@ def _hostname(label: str, name: str, line: int, diagnostics: ConfigurationDiagno
 
 
 def _ignore_unknown(document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics) -> None:
-    exactly_known = (item for item in document.items if item.name not in _EXACT)
-    diagnostics.ignore(unknown(exactly_known, _ANY_CASE))
+    remaining = (item for item in document.items if item.name not in _EXACT)
+    diagnostics.ignore(unknown(remaining, _ANY_CASE))
 
 
 def _expanded(text: str, environ: Mapping[str, str]) -> str:
-    """The text with every reference replaced; a variable that is not set counts as empty. `~` stays what it is."""
+    """Expand environment variables, treating unset ones as empty. `~` is not expanded."""
 
-    def value(match: re.Match[str]) -> str:
+    def look_up(match: re.Match[str]) -> str:
         name = match["braced"] or match["special"] or match["plain"] or ""
         return environ.get(name, "")
 
-    return _REFERENCE.sub(value, text)
+    return _REFERENCE.sub(look_up, text)
 
 
 def read_registry_protocols(
     document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics
 ) -> RegistryProtocols | None:
-    """The first usable `registry_protocols` block of a file; a second one is complained about."""
-    found: RegistryProtocols | None = None
+    """Return the first usable `registry_protocols` block and report any duplicates."""
+    protocols: RegistryProtocols | None = None
     line = 0
     for item in document.items:
         if item.name != REGISTRY_PROTOCOLS:
             continue
-        if found is not None:
+        if protocols is not None:
             diagnostics.error(
                 item.line,
                 "Duplicate registry_protocols block",
@@ -250,8 +247,8 @@ def read_registry_protocols(
         elif not isinstance(item.value, HclBody):
             diagnostics.error(item.line, _SUMMARY, f"“{REGISTRY_PROTOCOLS}” is a block with braces")
         else:
-            found, line = _read(item.value.items, diagnostics), item.line
-    return found
+            protocols, line = _read(item.value.items, diagnostics), item.line
+    return protocols
 
 
 def _read(items: Sequence[HclItem], diagnostics: ConfigurationDiagnostics) -> RegistryProtocols:
@@ -261,7 +258,7 @@ def _read(items: Sequence[HclItem], diagnostics: ConfigurationDiagnostics) -> Re
         diagnostics.error(problem.line, _SUMMARY, problem.message)
         return RegistryProtocols()
     diagnostics.ignore(unknown(items, _ARGUMENTS), REGISTRY_PROTOCOLS)
-    settings = {name: Setting(found[0], diagnostics.at(found[1])) for name, found in values.items() if found}
+    settings = {name: Setting(decoded[0], diagnostics.at(decoded[1])) for name, decoded in values.items() if decoded}
     return RegistryProtocols(
         retry_count=settings.get("retry_count"), request_timeout_seconds=settings.get("request_timeout_seconds")
     )

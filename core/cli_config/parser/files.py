@@ -1,4 +1,4 @@
-"""Where the files of a CLI configuration are read; of those in a change's reach, see `files_at_base`."""
+"""File access for the CLI configuration. See `files_at_base` for reading from a base revision."""
 
 from __future__ import annotations
 
@@ -9,45 +9,45 @@ from lockwarden.core.cli_config.parser.reading import read_bytes
 
 
 class ConfigFiles(Protocol):
-    """What a configuration is read through. Paths may be relative to the folder that the process was started in."""
+    """Read access to configuration files. Paths may be relative to the initial working directory."""
 
     def exists(self, path: PurePath) -> bool:
-        """Whether something is there."""
+        """Return whether the path exists."""
         ...
 
     def read(self, path: Path) -> bytes:
-        """The bytes of a file. Raises OSError, ValueError and SyntaxProblem as `read_bytes` does."""
+        """Return the file's contents. Raises OSError, ValueError or SyntaxProblem."""
         ...
 
     def names(self, folder: Path) -> list[str]:
-        """What is in a folder. Raises OSError."""
+        """List a directory. Raises OSError."""
         ...
 
     def revision(self, path: Path) -> str:
-        """The whole id of the commit that a file is read at; empty for the disk."""
+        """Return the full ID of the commit that the file is read from, or an empty string if it is read from disk."""
         ...
 
 
 class FilesOnDisk:
-    """All files as they are."""
+    """Reads configuration files from the filesystem."""
 
     def exists(self, path: PurePath) -> bool:
-        """Whether something is there."""
+        """Return whether the path exists."""
         try:
             return Path(path).exists()
         except (OSError, ValueError):
             return False
 
     def read(self, path: Path) -> bytes:
-        """The bytes of a file. Raises as `read_bytes` does."""
+        """Return the file's contents. Raises the same errors as `ConfigFiles.read`."""
         return read_bytes(path)
 
     def names(self, folder: Path) -> list[str]:
-        """What is in a folder. Raises OSError."""
+        """List a directory. Raises OSError."""
         return [path.name for path in folder.iterdir()]
 
-    def revision(self, path: Path) -> str:  # noqa: ARG002 - the port's
-        """Empty."""
+    def revision(self, path: Path) -> str:  # noqa: ARG002 - required by the protocol
+        """Return an empty string, since files on disk have no revision."""
         return ""
 
 

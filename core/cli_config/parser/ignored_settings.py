@@ -1,4 +1,4 @@
-"""Settings of a CLI configuration that mean nothing."""
+"""CLI configuration settings that have no effect."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ NO_CLIENT: Final = "no client knows it"
 
 
 class IgnoredKind(StrEnum):
-    """What kind of thing has no effect."""
+    """Kinds of ignored setting."""
 
     SETTING = "setting"
     ARGUMENT = "argument"
@@ -21,10 +21,10 @@ class IgnoredKind(StrEnum):
 
 
 class IgnoredSetting(Struct, frozen=True, kw_only=True):
-    """Something that the clients pass over in silence, such as a setting with a typing error in its name."""
+    """A setting that the clients silently ignore, such as one with a misspelled name."""
 
     kind: IgnoredKind
     name: str
-    """With the blocks around it: `provider_installation.direct.url`."""
+    """The full path, such as `provider_installation.direct.url`."""
     origin: Origin
     reason: str = NO_CLIENT

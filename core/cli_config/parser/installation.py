@@ -1,4 +1,4 @@
-"""Reads `provider_installation` blocks."""
+"""Parse `provider_installation` blocks."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ _JSON: Final = 'in JSON, write {"provider_installation": [{"direct": [{…}]}]} 
 def read_installations(
     document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics
 ) -> tuple[ProviderInstallation, ...]:
-    """Every `provider_installation` block of a file, each with the methods of it that can be used."""
+    """Return the file's `provider_installation` blocks, omitting invalid methods."""
     blocks = (item for item in document.items if item.name == NAME)
-    read = (_read_block(item, document, diagnostics) for item in blocks)
-    return tuple(block for block in read if block is not None)
+    parsed = (_read_block(item, document, diagnostics) for item in blocks)
+    return tuple(block for block in parsed if block is not None)
 
 
 def _read_block(
@@ -60,10 +60,10 @@ class _Reader:
         self._json = json
         self._diagnostics = diagnostics
         self._seen = 0
-        """Methods so far, those included whose patterns or URL are wrong."""
+        """Includes methods with invalid patterns or URLs."""
 
     def read(self, item: HclItem) -> None:
-        """Read one method, and note what is wrong with it."""
+        """Parse one method and record any problems."""
         if item.assigned or not isinstance(item.value, HclBody):
             hint = _JSON if self._json else ""
             self._complain(item.line, _METHOD, f"“{item.name}” must be a block without an equals sign", hint=hint)
@@ -90,11 +90,11 @@ class _Reader:
             self._complain(item.line, _METHOD, "dev_overrides must come before all other methods")
             return
         try:
-            folders = [(entry, text_of(entry.value, entry.name)) for entry in entries]
+            overrides = [(entry, text_of(entry.value, entry.name)) for entry in entries]
         except DecodeProblem as problem:
             self._complain(problem.line, _METHOD, f"in this dev_overrides block, {problem.message}")
             return
-        for entry, folder in folders:
+        for entry, directory in overrides:
             try:
                 addresses = [
                     ProviderAddress.parse(entry.name, default_registry=client.default_registry)
@@ -105,7 +105,7 @@ class _Reader:
                     entry.line, "Invalid provider installation dev overrides", error.message, hint=error.hint
                 )
             else:
-                setting = Setting(folder, self._diagnostics.at(entry.line))
+                setting = Setting(directory, self._diagnostics.at(entry.line))
                 self.dev_overrides.update(dict.fromkeys(addresses, setting))
 
     def _complain(self, line: int, summary: str, message: str, *, hint: str = "") -> None:

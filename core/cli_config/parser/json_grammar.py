@@ -1,7 +1,7 @@
-"""Reads the JSON form of a CLI configuration into the same items as HCL 1.
+"""Parse a JSON CLI configuration into HCL 1 items.
 
-JSON cannot tell labels of a block from names in it. As in the clients, an object that holds nothing but objects is
-read as labels, and a list of objects as the block repeated.
+JSON does not distinguish block labels from argument names. As in the clients, an object of objects is read as labels,
+and a list of objects as repeated blocks.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ _SHOWN: Final = {
     "word": "true, false or null",
     "end": "the end of the file",
 }
-"""Tokens for a message. A text may be a secret."""
+"""Used in errors instead of the token's text, which may be a secret."""
 
 
 class _Token(NamedTuple):
@@ -47,7 +47,7 @@ class _Token(NamedTuple):
 
 
 def read_json_form(text: str) -> tuple[HclItem, ...]:
-    """The items at the top of a JSON object. Raises SyntaxProblem at the first mistake."""
+    """Return the top-level items. Raises SyntaxProblem at the first error."""
     reader = _Reader(text)
     body = reader.body(depth=0)
     reader.expect_end()
@@ -55,7 +55,7 @@ def read_json_form(text: str) -> tuple[HclItem, ...]:
 
 
 class _Reader:
-    """A place in the text that moves from token to token."""
+    """A recursive descent parser with one token of lookahead."""
 
     def __init__(self, text: str) -> None:
         self._text = text
@@ -65,7 +65,6 @@ class _Reader:
         self._token = self._next()
 
     def body(self, *, depth: int) -> HclBody:
-        """The object that begins here."""
         line = self._token.line
         self._enter("{", depth)
         items: list[HclItem] = []
@@ -77,7 +76,6 @@ class _Reader:
         return HclBody(tuple(items), line)
 
     def expect_end(self) -> None:
-        """Refuse whatever follows."""
         if self._token.kind != "end":
             raise self._unexpected("the end of the file")
 
@@ -124,11 +122,11 @@ class _Reader:
         return HclList(tuple(elements), line)
 
     def _element(self, depth: int) -> Value:
-        """An element of a list: a text, a number or an object, since the clients lose anything else."""
+        """Parse a string, number or object. The clients drop list elements of other types."""
         token = self._token
         if self._at("[") or token.kind == "word":
-            what = "a list" if self._at("[") else _SHOWN["word"]
-            raise SyntaxProblem(token.line, f"{what} in a list is nothing that the clients can read")
+            description = "a list" if self._at("[") else _SHOWN["word"]
+            raise SyntaxProblem(token.line, f"{description} in a list is nothing that the clients can read")
         return self._value(depth)
 
     def _text_of(self, token: _Token) -> str:
@@ -177,13 +175,13 @@ class _Reader:
 
     def _unexpected(self, expected: str) -> SyntaxProblem:
         token = self._token
-        found = f"“{token.source}”" if token.kind == "mark" else _SHOWN[token.kind]
-        return SyntaxProblem(token.line, f"{expected} is expected here, not {found}", hint=_FORM)
+        actual = f"“{token.source}”" if token.kind == "mark" else _SHOWN[token.kind]
+        return SyntaxProblem(token.line, f"{expected} is expected here, not {actual}", hint=_FORM)
 
 
 def _as_blocks(body: HclBody) -> HclBody:
-    """The body with objects of objects turned into labels and lists of objects into repeated blocks, at every level."""
-    items = (each for item in body.items for each in _unfolded(item))
+    """Recursively turn objects of objects into labels, and lists of objects into repeated blocks."""
+    items = (block for item in body.items for block in _unfolded(item))
     return HclBody(tuple(HclItem(i.keys, _inside(i.value), i.line, assigned=False) for i in items), body.line)
 
 
@@ -200,12 +198,12 @@ def _inside(value: Value) -> Value:
 
 
 def _unfolded(item: HclItem) -> Iterator[HclItem]:
-    """The blocks that the item stands for. It recurses at most MAX_DEPTH deep."""
+    """Yield the blocks that the item represents. Recursion is bounded by MAX_DEPTH."""
     match item.value:
-        case HclBody(items=inner) if inner and all(isinstance(each.value, HclBody) for each in inner):
-            for each in inner:
-                yield from _unfolded(HclItem(item.keys + each.keys, each.value, each.line, assigned=False))
-        case HclList(elements=elements) if elements and all(isinstance(each, HclBody) for each in elements):
+        case HclBody(items=inner) if inner and all(isinstance(child.value, HclBody) for child in inner):
+            for child in inner:
+                yield from _unfolded(HclItem(item.keys + child.keys, child.value, child.line, assigned=False))
+        case HclList(elements=elements) if elements and all(isinstance(child, HclBody) for child in elements):
             for element in elements:
                 yield from _unfolded(HclItem(item.keys, element, item.line, assigned=False))
         case _:

@@ -1,7 +1,7 @@
-"""Where the clients look for CLI configuration, credentials helpers, implied mirrors and container credentials.
+"""Search paths for CLI configuration, credentials helpers, implied mirrors and container credentials.
 
-Everything is computed from an environment, a home folder and the name of a system, so that the rules of every system
-can be followed on any other. Nothing is read; whether a path exists is asked through a function.
+Paths depend only on a `ClientEnvironment` and an `exists` callback, so the rules of any OS can be applied on any other.
+No files are read.
 """
 
 from __future__ import annotations
@@ -19,64 +19,59 @@ from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform, current_platform
 
 OVERRIDES: Final = ("TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG")
-"""Variables that name the main file; the first one that is not empty counts."""
+"""Variables that select the main file. The first non-empty one wins."""
 OPENTOFU_NAMES: Final = frozenset({".tofurc", "tofu.rc", "tofurc"})
-"""Names of a main file that OpenTofu alone reads, in the places where it looks for one."""
+"""Default filenames that only OpenTofu reads."""
 ENDINGS: Final = (".tfrc", ".tfrc.json")
-"""What the names of the configuration folder's files end in."""
 _BUNDLE: Final = "io.terraform"
 
 Exists = Callable[[PurePath], bool]
-"""Says whether something is at a path."""
 
 
 class Surroundings(Struct, frozen=True, kw_only=True):
-    """What decides where things are."""
+    """The inputs that determine a client's search paths."""
 
     environ: Mapping[str, str]
     account_home: str
-    """The home folder that the system knows for the account; used where no variable names one. Empty for none."""
+    """The account's home directory, used if HOME is unset. Empty if unknown."""
     platform: Platform
-    """Its system is named as Go does: `linux`, `darwin`, `windows`, `freebsd`, …"""
+    """Uses Go's OS names, such as `linux`, `darwin` and `windows`."""
     directory: str
-    """The folder in which the process was started, absolute."""
+    """The absolute path of the initial working directory."""
     client: Client = Client.OPENTOFU
     """The client whose search paths apply."""
 
     @classmethod
     def of_process(cls, environ: Mapping[str, str]) -> Self:
-        """This machine's, with an environment."""
         return cls(
             environ=environ, account_home=_account_home(environ), platform=current_platform(), directory=str(Path.cwd())
         )
 
     @property
     def windows(self) -> bool:
-        """Whether the rules of Windows hold."""
         return self.platform.os == "windows"
 
     def path(self, *parts: str | PurePath) -> PurePath:
-        """A path by the rules of the system."""
+        """Build a path using the platform's syntax."""
         return PureWindowsPath(*parts) if self.windows else PurePosixPath(*parts)
 
     @property
     def home(self) -> PurePath | None:
-        """The folder that `~` means; None when it is not known."""
+        """The home directory, or None if unknown."""
         text = self.environ.get("HOME", "") or self.account_home
         return self.path(text) if text else None
 
     @property
     def application_data(self) -> PurePath | None:
-        """What `%APPDATA%` means on Windows."""
         text = self.environ.get("APPDATA", "")
         return self.path(text) if text else None
 
     def absolute(self, text: str) -> PurePath:
-        """A path of the operator's, from the folder in which the process was started."""
+        """Resolve a path against the initial working directory."""
         return self.path(self.directory, text)
 
     def folder_of(self, variable: str) -> PurePath | None:
-        """The folder that a variable names, or None when it is empty or not set."""
+        """Return the path in an environment variable, or None if it is empty or unset."""
         text = self.environ.get(variable, "")
         return self.path(text) if text else None
 
@@ -97,33 +92,33 @@ class MainFile(Struct, frozen=True, kw_only=True):
 
     path: PurePath
     variable: str = ""
-    """The variable that names it; then it has to be there. Empty for the standard place."""
+    """The variable that selected the file, which must then exist. Empty for the default location."""
 
 
 def main_file(surroundings: Surroundings, exists: Exists) -> MainFile | None:
-    """Which file is the main one; None when no home folder is known."""
+    """Return the main configuration file, or None if the home directory is unknown."""
     for variable in OVERRIDES:
         if text := surroundings.environ.get(variable, ""):
             return MainFile(path=surroundings.absolute(text), variable=variable)
     if surroundings.windows:
-        folder, names = surroundings.application_data, ("tofu.rc", "terraform.rc")
+        directory, names = surroundings.application_data, ("tofu.rc", "terraform.rc")
     else:
-        folder, names = surroundings.home, (".tofurc", ".terraformrc")
-    if folder is None:
+        directory, names = surroundings.home, (".tofurc", ".terraformrc")
+    if directory is None:
         return None
-    new, old = (folder / name for name in names)
+    opentofu_path, terraform_path = (directory / name for name in names)
     if surroundings.client is Client.TERRAFORM:
-        return MainFile(path=old)
+        return MainFile(path=terraform_path)
     xdg = None if surroundings.windows else surroundings.folder_of("XDG_CONFIG_HOME")
-    if exists(new):
-        return MainFile(path=new)
-    if exists(old):
-        return MainFile(path=old)
-    return MainFile(path=new if xdg is None else xdg / "opentofu" / "tofurc")
+    if exists(opentofu_path):
+        return MainFile(path=opentofu_path)
+    if exists(terraform_path):
+        return MainFile(path=terraform_path)
+    return MainFile(path=opentofu_path if xdg is None else xdg / "opentofu" / "tofurc")
 
 
 def config_folder(surroundings: Surroundings, exists: Exists) -> PurePath | None:
-    """The folder whose `*.tfrc` and `*.tfrc.json` files are read; None when a variable names the main file."""
+    """Return the directory of `*.tfrc` and `*.tfrc.json` files, or None if a variable selects the main file."""
     if any(surroundings.environ.get(variable) for variable in OVERRIDES):
         return None
     if surroundings.windows:
@@ -132,12 +127,14 @@ def config_folder(surroundings: Surroundings, exists: Exists) -> PurePath | None
     home, xdg = surroundings.home, surroundings.folder_of("XDG_CONFIG_HOME")
     if home is None:
         return None
-    folder = home / ".terraform.d"
-    return folder if xdg is None or surroundings.client is Client.TERRAFORM or exists(folder) else xdg / "opentofu"
+    directory = home / ".terraform.d"
+    return (
+        directory if xdg is None or surroundings.client is Client.TERRAFORM or exists(directory) else xdg / "opentofu"
+    )
 
 
 def data_folders(surroundings: Surroundings) -> tuple[PurePath, ...]:
-    """The folders with a `plugins` folder of the operator's own."""
+    """Return the user directories that may contain `plugins`."""
     if surroundings.windows:
         data = surroundings.application_data
         return () if data is None else (data / "terraform.d",)
@@ -169,16 +166,16 @@ def locate_netrc(surroundings: Surroundings) -> PurePath | None:
 
 
 def helper_folders(surroundings: Surroundings) -> tuple[PurePath, ...]:
-    """Where programs called `terraform-credentials-NAME` may be, the first one first."""
-    plugins = (folder / "plugins" for folder in data_folders(surroundings))
-    return tuple(path for folder in plugins for path in (folder, folder / str(surroundings.platform)))
+    """Return the search path for `terraform-credentials-NAME` programs."""
+    plugins = (directory / "plugins" for directory in data_folders(surroundings))
+    return tuple(path for directory in plugins for path in (directory, directory / str(surroundings.platform)))
 
 
 def implied_mirrors(surroundings: Surroundings) -> tuple[PurePath, ...]:
-    """The folders that are filesystem mirrors when no configuration says where providers come from, if they exist."""
-    own = (folder / "plugins" for folder in data_folders(surroundings))
-    launch = surroundings.path(surroundings.directory, "terraform.d", "plugins")
-    return (launch, *own, *_system_folders(surroundings))
+    """Return the directories that, if they exist, act as mirrors when there is no `provider_installation` block."""
+    user_mirrors = (directory / "plugins" for directory in data_folders(surroundings))
+    local_mirror = surroundings.path(surroundings.directory, "terraform.d", "plugins")
+    return (local_mirror, *user_mirrors, *_system_folders(surroundings))
 
 
 def _system_folders(surroundings: Surroundings) -> Iterator[PurePath]:
@@ -192,39 +189,39 @@ def _system_folders(surroundings: Surroundings) -> Iterator[PurePath]:
                 yield surroundings.home.joinpath(*library)
             yield surroundings.path("/", *library)
         case _:
-            for folder in _xdg_data(surroundings):
-                yield folder / "terraform" / "plugins"
+            for directory in _xdg_data(surroundings):
+                yield directory / "terraform" / "plugins"
 
 
 def _xdg_data(surroundings: Surroundings) -> Iterator[PurePath]:
-    """The data folders of the XDG rules, by which relative paths count as not set."""
-    own = surroundings.folder_of("XDG_DATA_HOME")
-    if own is not None and own.is_absolute():
-        yield own
+    """Yield the XDG data directories, ignoring relative paths as the specification requires."""
+    data_home = surroundings.folder_of("XDG_DATA_HOME")
+    if data_home is not None and data_home.is_absolute():
+        yield data_home
     elif surroundings.home is not None:
         yield surroundings.home / ".local" / "share"
     shared = surroundings.environ.get("XDG_DATA_DIRS", "") or "/usr/local/share:/usr/share"
     for text in shared.split(":"):
-        folder = surroundings.path(text)
-        if folder.is_absolute():
-            yield folder
+        directory = surroundings.path(text)
+        if directory.is_absolute():
+            yield directory
 
 
 def container_auth_files(surroundings: Surroundings) -> tuple[PurePath, ...]:
-    """Files in which container tools keep credentials, the first one first; none twice in a row."""
+    """Return the default Docker-style credential files in search order, without consecutive duplicates."""
     home = _container_home(surroundings)
-    found: list[PurePath] = []
+    paths: list[PurePath] = []
     match surroundings.platform.os:
         case "linux":
             runtime = surroundings.folder_of("XDG_RUNTIME_DIR")
-            found += [] if runtime is None else [runtime / "containers" / "auth.json"]
+            paths += [] if runtime is None else [runtime / "containers" / "auth.json"]
         case "windows" | "darwin":
-            found.append(home / ".config" / "containers" / "auth.json")
+            paths.append(home / ".config" / "containers" / "auth.json")
     config = surroundings.folder_of("XDG_CONFIG_HOME") or home / ".config"
     for path in (config / "containers" / "auth.json", home / ".docker" / "config.json", home / ".dockercfg"):
-        if path not in found[-1:]:
-            found.append(path)
-    return tuple(found)
+        if path not in paths[-1:]:
+            paths.append(path)
+    return tuple(paths)
 
 
 def _container_home(surroundings: Surroundings) -> PurePath:

@@ -1,4 +1,4 @@
-"""Reads the installation methods inside of a `provider_installation` block."""
+"""Parse the methods in a `provider_installation` block."""
 
 from __future__ import annotations
 
@@ -33,23 +33,23 @@ _ARGUMENTS: Final = {
 
 
 class MethodProblem(Exception):  # noqa: N818
-    """The method cannot be used."""
+    """An installation method is invalid."""
 
     def __init__(self, message: str, *, summary: str = _METHOD, line: int = 0, hint: str = "") -> None:
         super().__init__(message)
         self.message = message
         self.summary = summary
         self.line = line
-        """0 for the line of the block."""
+        """0 means the block's first line."""
         self.hint = hint
 
 
 class PatternProblem(MethodProblem):
-    """The method is well formed, but its patterns or its URL cannot be used."""
+    """An installation method is well formed but has an invalid pattern or URL."""
 
 
 def read_method(item: HclItem, items: Sequence[HclItem], diagnostics: ConfigurationDiagnostics) -> Method:
-    """One method. Raises MethodProblem and DecodeProblem when it cannot be used."""
+    """Parse one installation method. Raises MethodProblem or DecodeProblem."""
     if item.name not in _ARGUMENTS:
         raise MethodProblem(
             f"there is no provider installation method “{item.name}”",
@@ -84,14 +84,14 @@ def _network(item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics
     retries = last_number(items, "download_retry_count")
     trusted = last_bool(items, "trust_all_hashes")
     url, line = _required(items, "url")
-    shown = _shown_url(url, line)
+    redacted_url = _shown_url(url, line)
     include, exclude = _patterns(items, lists, diagnostics)
     method = NetworkMirror(
         origin=diagnostics.at(item.line),
         include=include,
         exclude=exclude,
         url=url,
-        shown=shown,
+        shown=redacted_url,
         download_retry_count=retries and retries[0],
         trust_all_hashes=trusted is not None and trusted[0],
     )
@@ -100,14 +100,14 @@ def _network(item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics
 
 
 def _warn_of_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDiagnostics) -> None:
-    """Say where the clients really ask, and what is not asked here."""
-    base, shown = without_secrets(method.base_url), method.shown
-    host = urlsplit(shown).netloc
-    if refused := why_no_client_asks(method.url):
+    """Warn about an invalid host, embedded credentials, or a path that the clients truncate."""
+    base, redacted_url = without_secrets(method.base_url), method.shown
+    host = urlsplit(redacted_url).netloc
+    if reason := why_no_client_asks(method.url):
         diagnostics.warning(
             line,
             "Host of a URL that the clients never ask",
-            f"both clients end where they want something of this network mirror: {refused}",
+            f"both clients end where they want something of this network mirror: {reason}",
             hint="give the mirror a host name of letters, digits and dashes",
         )
     if urlsplit(method.url).netloc.rpartition("@")[0]:
@@ -118,21 +118,21 @@ def _warn_of_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDia
             hint=f"leave it out; where the mirror takes a token, write a credentials block for {host}, or set its"
             " TF_TOKEN_… variable",
         )
-    written = method.url.rstrip(" ")
-    if written != method.url:
-        asked = without_secrets(written)
+    stripped = method.url.rstrip(" ")
+    if stripped != method.url:
+        intended_url = without_secrets(stripped)
         diagnostics.warning(
             line,
             "Space at the end of a URL",
-            f"the clients drop what stands behind the last slash of {shown} and ask below {base}",
-            hint=f"write {asked}{'' if asked.endswith('/') else '/'}",
+            f"the clients drop what stands behind the last slash of {redacted_url} and ask below {base}",
+            hint=f"write {intended_url}{'' if intended_url.endswith('/') else '/'}",
         )
     else:
-        warn_of_a_dropped_part(shown, base, line, diagnostics)
+        warn_of_a_dropped_part(redacted_url, base, line, diagnostics)
 
 
 def warn_of_a_dropped_part(shown: str, base: str, line: int, diagnostics: ConfigurationDiagnostics) -> None:
-    """Say that a URL needs a slash at its end, if the clients ask at another base than it seems to name."""
+    """Warn if a missing trailing slash changes the base URL that the clients use."""
     if base.rstrip("/") != shown.rstrip("/"):
         diagnostics.warning(
             line,
@@ -179,16 +179,16 @@ _READERS: Final[Mapping[str, Callable[[HclItem, Sequence[HclItem], _Lists, Confi
 
 
 def _required(items: Sequence[HclItem], name: str) -> tuple[str, int]:
-    found = last_text(items, name)
-    if found is None or not found[0]:
+    argument = last_text(items, name)
+    if argument is None or not argument[0]:
         raise MethodProblem(f"the argument “{name}” is required")
-    return found
+    return argument
 
 
 def _patterns(
     items: Sequence[HclItem], lists: _Lists, diagnostics: ConfigurationDiagnostics
 ) -> tuple[_Patterns, _Patterns]:
-    """The included and the excluded patterns, as each client that reads the file has them. Raises PatternProblem."""
+    """Parse `include` and `exclude` for each client that reads the file. Raises PatternProblem."""
     include, exclude = (_parsed(items, name, lists[name], diagnostics.clients) for name in _PATTERNS)
     return include, exclude
 
@@ -206,7 +206,7 @@ def _parsed(items: Sequence[HclItem], name: str, texts: Sequence[str], clients: 
 
 
 def _readable(texts: Sequence[str]) -> _Patterns | None:
-    """The patterns, or None when they cannot be read, which is complained about elsewhere."""
+    """Return None for invalid patterns, which `_read_patterns` reports."""
     try:
         return tuple(map(ProviderPattern.parse, texts))
     except InvalidAddressError:
@@ -214,13 +214,13 @@ def _readable(texts: Sequence[str]) -> _Patterns | None:
 
 
 def _shown_url(url: str, line: int) -> str:
-    """The URL without secrets. Raises PatternProblem unless the clients take it.
+    """Return the redacted URL. Raises PatternProblem if the clients would reject it.
 
-    A space may stand in its path, also at the end. Success does not say that it can be asked: its port may be none.
+    Spaces in the path are allowed. The port is not validated, so the URL may still be unusable.
     """
-    read = read_url(url)
+    parsed = read_url(url)
     try:
-        usable = read is not None and read.scheme == "https" and bool(read.host) and bool(urlsplit(url).netloc)
+        usable = parsed is not None and parsed.scheme == "https" and bool(parsed.host) and bool(urlsplit(url).netloc)
     except ValueError:
         usable = False
     if not usable:
@@ -231,7 +231,7 @@ def _shown_url(url: str, line: int) -> str:
 
 
 def without_secrets(url: str) -> str:
-    """The URL for people: no user information, no query, no fragment, a space in its path spelled out."""
+    """Remove the userinfo, query and fragment, and percent-encode spaces in the path."""
     parts = urlsplit(url)
     path = parts.path.replace(" ", "%20")
     return urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], path, "", ""))

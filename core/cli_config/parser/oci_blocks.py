@@ -1,4 +1,4 @@
-"""Reads `oci_credentials` and `oci_default_credentials` blocks."""
+"""Parse `oci_credentials` and `oci_default_credentials` blocks."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ _DEFAULT_ARGUMENTS: Final = ("discover_ambient_credentials", "docker_style_confi
 
 
 class _BlockProblem(Exception):  # noqa: N818
-    """The block cannot be used."""
+    """An OCI credentials block is invalid."""
 
     def __init__(self, message: str, *, line: int = 0, hint: str = "") -> None:
         super().__init__(message)
@@ -46,42 +46,42 @@ class _BlockProblem(Exception):  # noqa: N818
 def read_oci_credentials(
     document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics
 ) -> tuple[OciCredentials, ...]:
-    """Every `oci_credentials` block of a file that can be used."""
-    found = []
+    """Return the file's valid `oci_credentials` blocks."""
+    blocks = []
     for item in document.items:
         if item.name == CREDENTIALS:
             try:
-                found.append(_credentials(_with_one_label(item, json=document.json), diagnostics))
+                blocks.append(_credentials(_with_one_label(item, json=document.json), diagnostics))
             except _BlockProblem as problem:
                 diagnostics.error(problem.line or item.line, _CREDENTIALS_SUMMARY, problem.message, hint=problem.hint)
             except DecodeProblem as problem:
                 diagnostics.error(problem.line, _CREDENTIALS_SUMMARY, problem.message)
-    return tuple(found)
+    return tuple(blocks)
 
 
 def read_oci_defaults(
     document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics, *, windows: bool
 ) -> tuple[OciDefaults, ...]:
-    """Every `oci_default_credentials` block of a file that can be used; paths by the rules of Windows or of others."""
-    found = []
+    """Return the file's valid `oci_default_credentials` blocks. `windows` selects the path syntax."""
+    blocks = []
     for item in document.items:
         if item.name == DEFAULTS:
             try:
-                found.append(_defaults(item, document, diagnostics, windows=windows))
+                blocks.append(_defaults(item, document, diagnostics, windows=windows))
             except _BlockProblem as problem:
                 diagnostics.error(item.line, _DEFAULTS_SUMMARY, problem.message, hint=problem.hint)
             except DecodeProblem as problem:
                 diagnostics.error(problem.line, _DEFAULTS_SUMMARY, problem.message)
-    return tuple(found)
+    return tuple(blocks)
 
 
 def valid_helper_name(name: str) -> bool:
-    """Whether it may become part of the name of a program: it is no path, and not empty."""
+    """Return whether the name is safe to use as part of a program name."""
     return bool(name) and not any(char in name for char in "/\\\0")
 
 
 def _with_one_label(item: HclItem, *, json: bool) -> HclItem:
-    """The item with its first label only; in JSON, what looks like more labels is the content."""
+    """Keep only the first label. In JSON, any further labels are really the block's contents."""
     if not json or len(item.labels) <= 1:
         return item
     inner = HclItem(item.keys[2:], item.value, item.line, assigned=False)
@@ -98,14 +98,14 @@ def _credentials(item: HclItem, diagnostics: ConfigurationDiagnostics) -> OciCre
         raise _BlockProblem(f"its label cannot be used: {error.message}", hint=error.hint) from error
     items = item.value.items
     values = {name: last_text(items, name) for group in _GROUPS for name in group}
-    given = [group for group in _GROUPS if any(values[name] is not None for name in group)]
-    if len(given) != 1:
-        raise _BlockProblem(f"it must set {_GROUP_WORDS}{', and only one of these' if given else ''}")
-    missing = [name for name in given[0] if values[name] is None]
+    used_groups = [group for group in _GROUPS if any(values[name] is not None for name in group)]
+    if len(used_groups) != 1:
+        raise _BlockProblem(f"it must set {_GROUP_WORDS}{', and only one of these' if used_groups else ''}")
+    missing = [name for name in used_groups[0] if values[name] is None]
     if missing:
-        raise _BlockProblem(f"it must set both {' and '.join(given[0])}; {missing[0]} is missing")
-    texts = tuple(found[0] for found in map(values.__getitem__, given[0]) if found is not None)
-    credential = _credential(given[0], texts, prefix)
+        raise _BlockProblem(f"it must set both {' and '.join(used_groups[0])}; {missing[0]} is missing")
+    texts = tuple(argument[0] for argument in map(values.__getitem__, used_groups[0]) if argument is not None)
+    credential = _credential(used_groups[0], texts, prefix)
     diagnostics.ignore(unknown(items, values), CREDENTIALS)
     return OciCredentials(label=label, prefix=prefix, credential=credential, origin=diagnostics.at(item.line))
 
@@ -162,7 +162,7 @@ def _complain_of_contradictions(
     helper: tuple[str, int] | None,
     diagnostics: ConfigurationDiagnostics,
 ) -> None:
-    """Note what is wrong with the arguments although the block is used, as in the clients."""
+    """Report invalid arguments. As in the clients, the block still applies."""
     if helper is not None and not valid_helper_name(helper[0]):
         message = f"“{helper[0]}” cannot be the name of a Docker credential helper"
         diagnostics.error(helper[1], _DEFAULTS_SUMMARY, message)
@@ -176,7 +176,7 @@ def _complain_of_contradictions(
 
 
 def _absolute(files: Sequence[str], config_file: str, *, windows: bool) -> tuple[str, ...]:
-    """The paths, relative ones from the folder of the configuration file."""
+    """Resolve paths against the configuration file's directory."""
     paths = ntpath if windows else posixpath
-    folder = paths.dirname(config_file)
-    return tuple(paths.normpath(paths.join(folder, file)) for file in files)
+    directory = paths.dirname(config_file)
+    return tuple(paths.normpath(paths.join(directory, file)) for file in files)

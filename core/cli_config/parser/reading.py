@@ -1,4 +1,4 @@
-"""Reads one CLI configuration file: bytes to items, or the reason why not."""
+"""Read and parse a single CLI configuration file."""
 
 from __future__ import annotations
 
@@ -14,36 +14,39 @@ from lockwarden.core.hcl.syntax import HclItem, SyntaxProblem, decoded
 from lockwarden.core.system.safe_open import open_to_read
 
 MAX_BYTES: Final = 4 * 1024 * 1024
-"""Size of one file. Real ones have a few kilobytes."""
+"""Size limit per file. Typical files are a few kilobytes."""
 
 
 def parse(data: bytes, *, path: str) -> ConfigurationDocument:
-    """Read a file's content; as in the clients, the first character decides between HCL 1 and JSON, not the name.
+    """Parse HCL 1 or JSON. As in the clients, the first character determines the format, not the filename.
 
-    Raises SyntaxProblem with the line of the first mistake.
+    Raises SyntaxProblem at the first error.
     """
     if len(data) > MAX_BYTES:
         raise SyntaxProblem(1, f"it is larger than the limit of {MAX_BYTES} bytes")
     text = decoded(data)
-    json_form = text.lstrip().startswith("{")
-    if json_form:
+    is_json = text.lstrip().startswith("{")
+    if is_json:
         from lockwarden.core.cli_config.parser.json_grammar import read_json_form
 
-        return ConfigurationDocument(path, read_json_form(text), json_form)
-    return ConfigurationDocument(path, read_hcl(text), json_form)
+        return ConfigurationDocument(path, read_json_form(text), is_json)
+    return ConfigurationDocument(path, read_hcl(text), is_json)
 
 
 def read_bytes(path: Path, *, limit: int = MAX_BYTES) -> bytes:
-    """The bytes of a regular file or of the null device, `limit + 1` at most; links are followed. It never waits.
+    """Read up to `limit + 1` bytes from a regular file or the null device, following symlinks.
 
-    Raises OSError when there is none or it cannot be read, and SyntaxProblem when it is a folder, a pipe or a device.
+    Raises OSError if the file is missing or unreadable. Raises SyntaxProblem for a directory, pipe or device instead of
+    blocking on it.
     """
     descriptor = open_to_read(path, follow=True)
     try:
         mode = os.fstat(descriptor).st_mode
         if not (stat.S_ISREG(mode) or _is_null_device(descriptor)):
-            what = "a folder" if stat.S_ISDIR(mode) else "not a regular file"
-            raise SyntaxProblem(0, f"it is {what}", hint="name a file; what comes through a pipe has to be saved first")
+            file_type = "a folder" if stat.S_ISDIR(mode) else "not a regular file"
+            raise SyntaxProblem(
+                0, f"it is {file_type}", hint="name a file; what comes through a pipe has to be saved first"
+            )
         with open(descriptor, "rb", closefd=False) as file:
             return file.read(limit + 1)
     finally:
@@ -51,7 +54,7 @@ def read_bytes(path: Path, *, limit: int = MAX_BYTES) -> bytes:
 
 
 def _is_null_device(descriptor: int) -> bool:
-    """Whether it is where operators point the clients at to have no configuration at all."""
+    """Detect the null device, which is commonly used to disable the CLI configuration."""
     try:
         return os.path.samestat(os.fstat(descriptor), os.stat(os.devnull))  # noqa: PTH116
     except OSError:
@@ -59,9 +62,8 @@ def _is_null_device(descriptor: int) -> bool:
 
 
 class ConfigurationDocument(Struct, frozen=True):
-    """One file."""
+    """A parsed configuration file."""
 
     path: str
     items: tuple[HclItem, ...]
     json: bool
-    """Whether it is in the JSON form."""

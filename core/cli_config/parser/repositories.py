@@ -1,4 +1,4 @@
-"""Addresses of repositories in OCI registries, whole or as the prefix that credentials are for."""
+"""Parse and match OCI repository addresses and prefixes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.late_patterns import LatePattern
 
 MAX_LENGTH: Final = 1024
-"""Characters in an address."""
 
 _DOMAIN: Final = LatePattern(r"(?:[A-Za-z0-9._~-]|[^\x00-\x7f])+(?::[0-9]*)?|\[[0-9A-Fa-f:.]+\](?::[0-9]*)?")
 _SEGMENT: Final = r"[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*"
@@ -19,25 +18,24 @@ _FORM: Final = "an address looks like registry.example.com/team/name: a host wit
 
 
 def without_user(text: str) -> str:
-    """A text for people, without the user name and password that an address may begin with."""
     return text.rpartition("@")[2]
 
 
 class RepositoryAddressError(InputError):
-    """The text is no address of a repository, and no prefix of one."""
+    """An OCI repository address or prefix is invalid."""
 
 
 class RepositoryPrefix(Struct, frozen=True):
-    """A registry's domain with an optional port, and the first segments of a repository's path, or the whole of it."""
+    """A registry domain with an optional port and repository path prefix."""
 
     domain: str
-    """Compared as it is written, with case and port."""
+    """Compared literally, including case and port."""
     path: str
-    """Empty for every repository of the registry."""
+    """Empty to match every repository in the registry."""
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """Read `DOMAIN[:PORT][/PATH]`. Raises RepositoryAddressError, also for a tag or a digest."""
+        """Parse `DOMAIN[:PORT][/PATH]`. Raises RepositoryAddressError if it is invalid or has a tag or digest."""
         if len(text) > MAX_LENGTH:
             raise RepositoryAddressError(f"an address of {len(text)} characters is too long; the limit is {MAX_LENGTH}")
         domain, slash, path = text.partition("/")
@@ -45,20 +43,20 @@ class RepositoryPrefix(Struct, frozen=True):
             raise RepositoryAddressError(f"“{without_user(domain)}” is not the domain of a registry", hint=_FORM)
         if not slash:
             return cls(domain, "")
-        path, mark, reference = path.partition("@" if "@" in path else ":")
+        path, separator, reference = path.partition("@" if "@" in path else ":")
         path, *tag = path.split(":", 1)
         if not _PATH.fullmatch(path):
             raise RepositoryAddressError(f"“{path}” is not the path of a repository", hint=_FORM)
-        if reference or tag or mark == "@":
+        if reference or tag or separator == "@":
             raise RepositoryAddressError("a tag or a digest cannot stand in it", hint=_FORM)
         return cls(domain, path)
 
     def matched_segments(self, domain: str, repository: str) -> int | None:
-        """How many segments of the path the prefix shares with a repository: 0 for the domain alone, None for none.
+        """Return the number of matching path segments: 0 for a domain-only prefix, None for no match.
 
-        Whole segments only: `team/x` is no prefix of `team/xyz`.
+        Only whole segments match, so `team/x` is not a prefix of `team/xyz`.
         """
         if domain != self.domain:
             return None
-        mine = self.path.split("/") if self.path else []
-        return len(mine) if repository.split("/")[: len(mine)] == mine else None
+        segments = self.path.split("/") if self.path else []
+        return len(segments) if repository.split("/")[: len(segments)] == segments else None

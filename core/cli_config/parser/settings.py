@@ -1,4 +1,4 @@
-"""What a CLI configuration says, as frozen values; every one knows the file and line that it is from."""
+"""Immutable model of a CLI configuration, with the origin of each value."""
 
 from __future__ import annotations
 
@@ -35,67 +35,68 @@ class Setting(Struct, Generic[T], frozen=True):
 
 
 def asked_below(url: str) -> str:
-    """Where the clients ask that are given a URL: behind the last slash of its path they drop everything."""
+    """Return the base URL that the clients use, dropping everything after the last slash of the path."""
     url = url.partition("#")[0].partition("?")[0]
     head, slash, _ = url.rpartition("/")
     return f"{url}/" if head.endswith(":/") else head + slash
 
 
 class InstallationMethod(Struct, frozen=True, kw_only=True):
-    """One way to get providers, and which of them."""
+    """Base class for provider installation methods."""
 
     origin: Origin
     include: tuple[ProviderPattern, ...] = ()
-    """Empty for all."""
+    """Empty to include all providers."""
     exclude: tuple[ProviderPattern, ...] = ()
 
     def selects(self, address: ProviderAddress, reader: Client | None = None) -> bool:
-        """Whether the patterns let a provider be got this way, as the client reads them, or either one where none is
-        given. That it can be found there is another matter.
+        """Return whether the patterns match the provider for `reader`, or for either client if None.
+
+        A match does not mean that the source has the provider.
         """
         from lockwarden.core.values.provider_patterns import as_read_by, selects
 
-        include, exclude = (as_read_by(each, reader) for each in (self.include, self.exclude))
+        include, exclude = (as_read_by(patterns, reader) for patterns in (self.include, self.exclude))
         return selects(address, include=include, exclude=exclude)
 
 
 class Direct(InstallationMethod, frozen=True, kw_only=True):
-    """Each provider's own origin registry."""
+    """Installs each provider from its origin registry."""
 
     download_retry_count: int | None = None
     unless_in: tuple[str, ...] = ()
-    """Folders that come before it: a provider of which any package is in one of them is not asked for here."""
+    """Implied mirrors that take precedence. Providers with any package in them are excluded."""
 
 
 class FilesystemMirror(InstallationMethod, frozen=True, kw_only=True):
-    """A folder on this machine."""
+    """Installs providers from a local directory."""
 
     path: str
-    """As it is written; relative to the folder that a command works in."""
+    """As configured. May be relative to the working directory."""
 
 
 class NetworkMirror(InstallationMethod, frozen=True, kw_only=True):
-    """A server that speaks the provider mirror protocol."""
+    """Installs providers using the provider network mirror protocol."""
 
     url: str
-    """As it is written; it may hold a user name and a password."""
+    """As configured. May contain a username and password."""
     shown: str
-    """The URL without user name, password, query and fragment."""
+    """The URL without userinfo, query and fragment."""
     download_retry_count: int | None = None
     trust_all_hashes: bool = False
 
     def __repr__(self) -> str:
-        """Without the URL, whose secrets would end up in whatever prints this."""
+        """Omit `url`, which may contain secrets."""
         return f"NetworkMirror(shown={self.shown!r}, origin={self.origin!r})"
 
     @property
     def base_url(self) -> str:
-        """Where the client really looks."""
+        """The URL against which the clients resolve requests."""
         return asked_below(self.url)
 
 
 class OciMirror(InstallationMethod, frozen=True, kw_only=True):
-    """Repositories in OCI registries."""
+    """Installs providers from OCI repositories."""
 
     template: RepositoryTemplate
 
@@ -104,30 +105,29 @@ Method: TypeAlias = Direct | FilesystemMirror | NetworkMirror | OciMirror
 
 
 class ProviderInstallation(Struct, frozen=True, kw_only=True):
-    """The ways to get providers, the first one first."""
+    """Installation methods, in order of precedence."""
 
     methods: tuple[Method, ...]
     origin: Origin
     implied: bool = False
-    """Whether no block says so and these are the clients' defaults."""
+    """True if these are the defaults used without a `provider_installation` block."""
     dev_overrides: Mapping[ProviderAddress, Setting[str]] = msgspec.field(default_factory=lambda: _NO_OVERRIDES)
-    """Folders with unreleased builds; their providers are exempt from the lock file."""
+    """Directories of development builds, which bypass the lock file."""
 
 
 class HostServices(Struct, frozen=True, kw_only=True):
-    """What is used instead of service discovery for one host."""
+    """A `host` block, which overrides service discovery."""
 
     label: str
     hostname: Hostname | None
-    """None when the label is no hostname; then the block has no effect."""
+    """None if the label is invalid, in which case the block has no effect."""
     services: Mapping[str, str | None]
-    """Service id to URL, which may hold a secret; None where a value is no text, so that there is no such service."""
+    """URLs by service ID, which may contain secrets. None for a non-string value, which disables the service."""
     to_terraform: Mapping[str, str | None]
-    """The same as Terraform reads them, which takes the last of several blocks for one host in a file."""
+    """Terraform's view of `services`. It uses only a file's last block for a host."""
     origin: Origin
 
     def services_to(self, client: Client) -> Mapping[str, str | None]:
-        """The services as a client reads them."""
         return self.to_terraform if client is Client.TERRAFORM else self.services
 
     def __repr__(self) -> str:
@@ -140,21 +140,20 @@ class ServiceCredentials(Struct, frozen=True, kw_only=True):
     label: str
     hostname: Hostname | None
     token: Secret | None
-    """None when the block has no token that could be used; it still ends the search for one."""
+    """None if the block has no usable token. The lookup still stops here."""
     origin: Origin
 
 
 class CredentialsHelper(Struct, frozen=True, kw_only=True):
-    """A program that knows tokens."""
+    """A `credentials_helper` block."""
 
     name: str
     arguments: tuple[Secret, ...]
-    """They may hold secrets."""
     origin: Origin
 
 
 class RegistryProtocols(Struct, frozen=True, kw_only=True):
-    """How registries are asked. None is for what is not set."""
+    """A `registry_protocols` block. Unset values are None."""
 
     retry_count: Setting[int] | None = None
     request_timeout_seconds: Setting[int] | None = None
@@ -168,20 +167,20 @@ class BasicCredential(Struct, frozen=True, kw_only=True):
 
 
 class TokenCredential(Struct, frozen=True, kw_only=True):
-    """An access token, sent as it is; the refresh token is never used."""
+    """An access token that is sent unchanged. The refresh token is never used."""
 
     access_token: Secret
     refresh_token: Secret
 
 
 class HelperCredential(Struct, frozen=True, kw_only=True):
-    """A Docker credential helper that has to be asked."""
+    """A reference to a Docker credential helper."""
 
     name: str
 
 
 class UselessCredential(Struct, frozen=True, kw_only=True):
-    """An entry that matches and holds nothing that could be used."""
+    """A credentials entry with unusable contents."""
 
     message: str
 
@@ -205,12 +204,12 @@ class OciDefaults(Struct, frozen=True, kw_only=True):
     origin: Origin
     discover_ambient_credentials: bool = True
     docker_style_config_files: tuple[str, ...] | None = None
-    """Absolute paths; None for the standard places."""
+    """Absolute paths, or None for the default locations."""
     docker_credentials_helper: str = ""
 
 
 class FileSettings(Struct, frozen=True, kw_only=True):
-    """What one file says."""
+    """The settings in one configuration file."""
 
     path: str
     plugin_cache_dir: Setting[str] | None = None
@@ -225,34 +224,32 @@ class FileSettings(Struct, frozen=True, kw_only=True):
 
 
 class CliConfig(Struct, frozen=True, kw_only=True):
-    """What all files and the environment say together."""
+    """The merged settings of all configuration files and the environment."""
 
     files: tuple[str, ...]
-    """The files that were read, in the order in which they count."""
+    """Paths of the loaded files, in merge order."""
     used: tuple[UsedFile, ...] = ()
-    """The same with their digests."""
+    """The loaded files with their digests."""
     plugin_cache_dir: Setting[str] | None
     plugin_cache_may_break_dependency_lock_file: Setting[bool] | None
     hosts: tuple[HostServices, ...]
-    """One for each label."""
+    """Unique by label."""
     credentials: tuple[ServiceCredentials, ...]
-    """One for each label."""
+    """Unique by label."""
     credentials_helper: CredentialsHelper | None
     registry_protocols: RegistryProtocols
-    """What differs from the defaults."""
     provider_installation: ProviderInstallation | None
-    """None when no block says anything, so that the clients' defaults hold."""
+    """None if there is no block, so the implied defaults apply."""
     oci_defaults: OciDefaults | None
     oci_credentials: tuple[OciCredentials, ...]
     diagnostics: tuple[Diagnostic, ...]
     ignored: tuple[IgnoredSetting, ...]
 
     def with_diagnostics(self, more: Iterable[Diagnostic]) -> Self:
-        """The same with further diagnostics."""
         return replace(self, diagnostics=(*self.diagnostics, *more))
 
     def checked(self) -> Self:
-        """The configuration itself. Raises CliConfigError when a file of it could not be read."""
+        """Raise CliConfigError if a file was unreadable. Otherwise return `self`."""
         unreadable = tuple(diagnostic for diagnostic in self.diagnostics if diagnostic.unreadable)
         if unreadable:
             raise CliConfigError(diagnostics=unreadable)

@@ -1,7 +1,7 @@
-"""The repository template of an OCI mirror: where each provider's packages are.
+"""Parse and expand the `repository_template` of an OCI mirror.
 
-The clients read it as a template of HCL 2. Lockwarden expands what people write: text and the three symbols. A
-template with more than that (a condition, an operator) is kept and named, never guessed at.
+OpenTofu treats it as an HCL 2 template. Lockwarden supports literal text and the three variables. Other expressions,
+such as conditionals, are reported as unsupported.
 """
 
 from __future__ import annotations
@@ -20,7 +20,6 @@ from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 
 SYMBOLS: Final = ("hostname", "namespace", "type")
 MAX_LENGTH: Final = 4096
-"""Characters in a template."""
 
 _PIECE: Final = LatePattern(
     r"(?P<escape>\$\$\{|%%\{)|\$\{[ \t\n]*+(?P<symbol>[^\W\d][\w-]*+)[ \t\n]*+\}"
@@ -37,32 +36,31 @@ _SELECTS: Final = {
 
 
 class TemplateProblem(ValueError):  # noqa: N818
-    """The clients refuse the template; the message is a sentence about it."""
+    """OpenTofu would reject the template."""
 
 
 class Symbol(Struct, frozen=True):
-    """A place where a part of the provider's address comes in."""
+    """A placeholder for part of the provider address."""
 
     name: str
 
 
 class RepositoryTemplate(Struct, frozen=True, kw_only=True):
-    """Where an OCI mirror keeps each provider."""
+    """Maps provider addresses to OCI repositories."""
 
     text: str
     pieces: tuple[str | Symbol, ...]
     unsupported: str = ""
-    """What the template has that Lockwarden does not expand although the clients may; then it names no repository."""
+    """Why Lockwarden cannot expand the template, even though OpenTofu might. Empty if it can."""
 
     @property
     def symbols(self) -> frozenset[str]:
-        """The symbols that it refers to."""
         return frozenset(piece.name for piece in self.pieces if isinstance(piece, Symbol))
 
     def expand(self, address: ProviderAddress) -> RepositoryPrefix:
-        """The registry and the repository of one provider. Raises InputError when the address cannot be mapped.
+        """Return the provider's repository. Raises InputError if it cannot be mapped.
 
-        Names with letters that no repository may have cannot be mapped; there is no way to write them otherwise.
+        Characters that are invalid in a repository name cannot be escaped.
         """
         if self.unsupported:
             raise InputError(
@@ -72,22 +70,22 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
         values = {"hostname": address.hostname.ascii, "namespace": address.namespace, "type": address.type}
         text = self._filled(values)
         try:
-            found = RepositoryPrefix.parse(text)
+            repository = RepositoryPrefix.parse(text)
         except RepositoryAddressError as error:
             raise InputError(
                 f"the repository template {self.text} makes “{text}” for {address}, which is no address:"
                 f" {error.message}",
                 hint="leave the provider out of this mirror with exclude",
             ) from error
-        if not found.path:
+        if not repository.path:
             raise InputError(f"the repository template {self.text} names a registry and no repository in it")
-        return found
+        return repository
 
     def _filled(self, values: dict[str, str]) -> str:
         return "".join(values[piece.name] if isinstance(piece, Symbol) else piece for piece in self.pieces)
 
     def _check(self, include: Iterable[ProviderPattern]) -> None:
-        """Raises TemplateProblem for a template that gives two providers one repository, or none at all."""
+        """Raise TemplateProblem if providers would share a repository or the expansion is invalid."""
         patterns = tuple(include)
         for name in SYMBOLS:
             literals = {getattr(pattern, name) for pattern in patterns} - {WILDCARD}
@@ -100,9 +98,9 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
 
 
 def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> RepositoryTemplate:
-    """Read a template and check it against the patterns of its mirror; None means patterns that cannot be read.
+    """Parse a template and check it against the mirror's `include` patterns (None if those are invalid).
 
-    Raises TemplateProblem with what the clients refuse. A success does not mean that every provider can be mapped.
+    Raises TemplateProblem if OpenTofu would reject it. Success does not mean that every provider can be mapped.
     """
     if len(text) > MAX_LENGTH:
         raise TemplateProblem(f"it has more than {MAX_LENGTH} characters")
@@ -131,7 +129,7 @@ def _available(name: str) -> str:
 
 
 def _other(text: str, start: int) -> str:
-    """What stands between braces and is no plain symbol. Raises TemplateProblem when the clients surely refuse it."""
+    """Return why an expression is unsupported. Raises TemplateProblem if OpenTofu would certainly reject it."""
     if root := _ROOT.match(text, start):
         if root["next"] == "(":
             raise TemplateProblem(f"functions such as “{root['name']}” may not be called in it")

@@ -1,7 +1,7 @@
-"""Which approvals count for a change: those of the base, and of the change what it cannot have made itself.
+"""Determine which approvals apply to a change.
 
-An approval that comes with the change counts where the base's policy lets those of changes count, or where it is signed
-by a key that the base's policy names. Its author can write any record, and not that signature.
+The base revision's approvals apply. Approvals added by the change apply only if the base policy allows that, or if they
+are signed by a key in the base policy, which the author cannot forge.
 """
 
 from __future__ import annotations
@@ -26,106 +26,110 @@ from lockwarden.core.workspace.files.effective_approvals import JudgedApprovals,
 from lockwarden.core.workspace.files.working_tree_context import StandardsOnDisk
 
 _OF_A_KNOWN_KEY: Final = frozenset({EvidenceState.GOOD, EvidenceState.KEY_EXPIRED, EvidenceState.KEY_NOT_YET_VALID})
-"""Good signatures by keys that the policy names, whatever it says of today. One that was revoked may be anybody's."""
+"""Valid signatures by policy keys, regardless of validity period. Revoked keys may be compromised."""
 
 
 def approvals_at_base(
     ground: Ground, disk: StandardsOnDisk, policy: Policy, readings: Readings, *, settled: bool, now: datetime
 ) -> JudgedApprovals:
-    """The approvals for a change: `policy` is the base's, and `settled` says that all of its standards are known.
+    """Return the approvals that apply to a change. Raises GitError if a revision cannot be read.
 
-    Raises GitError when nobody can tell what a revision has.
+    `policy` is the base policy. `settled` means that all of the base's policies could be read.
     """
     base = approvals_of(ground, disk.approvals_place, readings)
     unreadable = tuple(error for error in base.unreadable if error is not None)
     settled = settled and not unreadable
     at_base, base_verdict = judged(base.counting, base.signatures[0], policy, now)
-    counting, problems = as_wanted(at_base, policy)
+    effective, problems = as_wanted(at_base, policy)
     changed = _document(disk.approvals_place, disk.signature) not in {
         _document(None if file is None else file.place, signature)
         for file, signature in zip(base.files, base.signatures, strict=True)
     }
     tip = base.files[0]
-    told = () if tip is None or base.unreadable[0] else (replace(tip.told(), signature=base_verdict),)
-    before = base.counting.path
+    base_files = () if tip is None or base.unreadable[0] else (replace(tip.told(), signature=base_verdict),)
+    base_path = base.counting.path
     if not changed:
         return JudgedApprovals(
-            counting=counting, before=before, files=told, problems=tuple(problems), unreadable=unreadable
+            counting=effective, before=base_path, files=base_files, problems=tuple(problems), unreadable=unreadable
         )
-    marked, verdict = judged(disk.approvals, disk.signature, policy, now)
+    evaluated, verdict = judged(disk.approvals, disk.signature, policy, now)
     if verdict is not None and verdict.counts and settled:
         replayed, age_unknown = _replayed(ground, base, disk, policy, readings, now)
         verdict = replace(verdict, replayed=replayed, age_unknown=age_unknown)
-    own, _ = as_wanted(marked, policy)
-    open_to_change = settled and policy.lets_changes_approve
+    change_approvals, _ = as_wanted(evaluated, policy)
+    allows_self_approval = settled and policy.lets_changes_approve
     signed = verdict is not None and verdict.counts and settled
-    taken = own.records if open_to_change else tuple(record for record in own.records if signed and record.signature)
-    with_change = _with_those_of_the_change(counting, own, taken, base.withdrawn)
-    proposes = not open_to_change and not (signed and _says_all_of(with_change, counting, own))
+    accepted = (
+        change_approvals.records
+        if allows_self_approval
+        else tuple(record for record in change_approvals.records if signed and record.signature)
+    )
+    merged = _with_those_of_the_change(effective, change_approvals, accepted, base.withdrawn)
+    is_proposal = not allows_self_approval and not (signed and _says_all_of(merged, effective, change_approvals))
     if verdict is not None:
         problems += signature_problems(verdict, disk.approvals, policy)
-        if signed and len(with_change.records) > len(counting.records):
+        if signed and len(merged.records) > len(effective.records):
             problems.append(signed_note(verdict, disk.approvals, ground.base))
-    on_disk = tuple(replace(file, proposed=proposes) for file in file_on_disk(disk, verdict))
+    on_disk = tuple(replace(file, proposed=is_proposal) for file in file_on_disk(disk, verdict))
     return JudgedApprovals(
-        counting=with_change,
-        proposed=own if proposes else None,
-        taken=open_to_change,
-        before=before,
-        files=(*told, *on_disk),
+        counting=merged,
+        proposed=change_approvals if is_proposal else None,
+        taken=allows_self_approval,
+        before=base_path,
+        files=(*base_files, *on_disk),
         problems=tuple(problems),
         unreadable=unreadable,
     )
 
 
 def _document(place: object, signature: bytes | None) -> tuple[object, bytes | None]:
-    """A file of approvals with what lies beside it."""
     return (place, None if signature is None else with_line_feeds(signature))
 
 
 def _with_those_of_the_change(
     counting: Approvals, own: Approvals, taken: tuple[Approval, ...], withdrawn: Approvals
 ) -> Approvals:
-    """The base's approvals and some of those that the change brings; none that the base withdrew."""
-    gone = {identity_of(record) for record in withdrawn.records}
-    known = {(identity_of(record), record.signature is None) for record in counting.records}
-    more = tuple(
+    """Add the change's accepted approvals to the base's, except those that the base withdrew."""
+    withdrawn_ids = {identity_of(record) for record in withdrawn.records}
+    existing = {(identity_of(record), record.signature is None) for record in counting.records}
+    added = tuple(
         approval
         for approval in taken
-        if identity_of(approval) not in gone and (identity_of(approval), approval.signature is None) not in known
+        if identity_of(approval) not in withdrawn_ids
+        and (identity_of(approval), approval.signature is None) not in existing
     )
-    if not more:
+    if not added:
         return counting
-    return Approvals(path=own.path, data=own.data, records=(*counting.records, *more))
+    return Approvals(path=own.path, data=own.data, records=(*counting.records, *added))
 
 
 def _says_all_of(counted: Approvals, before: Approvals, own: Approvals) -> bool:
-    """Whether everything that the change's file says counts already, and it takes nothing away."""
-    there = {identity_of(record) for record in own.records}
+    """Return whether all of the change's approvals already apply and it removes none."""
+    change_ids = {identity_of(record) for record in own.records}
     return (
-        there <= {identity_of(record) for record in counted.records}
-        and {identity_of(record) for record in before.records} <= there
+        change_ids <= {identity_of(record) for record in counted.records}
+        and {identity_of(record) for record in before.records} <= change_ids
     )
 
 
 def _replayed(
     ground: Ground, base: BaseApprovals, disk: StandardsOnDisk, policy: Policy, readings: Readings, now: datetime
 ) -> tuple[str, str]:
-    """Why a signed file of the change is older than one that the base had, and why that is not known; empty otherwise.
+    """Detect a replayed approvals file. Return (why it is a replay, why that is unknown), each possibly empty.
 
-    Every file counts that the base's history had under a signature of a key that is still named, though its time may
-    be over, by whichever parents: a fast-forward to somebody's merge makes their branch the first parents. The tip's
-    own is no older one. Where the history ends early, what lies before the files that are there is older than they are.
+    Compares with every earlier file signed by a key that is still in the policy, even if expired. All parents are
+    searched, because a fast-forward can change the first-parent history. The tip's own file is not a replay. In a
+    truncated history, missing files are assumed to be older than the available ones.
     """
     tip = base.files[0]
     if tip is not None and tip.place == disk.approvals_place:
         return "", ""
-    known = (ground.repository.root, ground.revisions, tuple(each.rules for each in policy.each))
-    if known not in readings.serials:
-        past, whole = ground.repository.past_of(ground.tip, (APPROVALS_FILE, *SIGNATURE_FILES))
-        readings.serials[known] = max(_signed_serials(ground, past, policy, now), default=0), whole
-    highest, whole = readings.serials[known]
-    if not highest and not whole:
+    cache_key = (ground.repository.root, ground.revisions, tuple(member.rules for member in policy.each))
+    if cache_key not in readings.serials:
+        history, is_complete = ground.repository.past_of(ground.tip, (APPROVALS_FILE, *SIGNATURE_FILES))
+        readings.serials[cache_key] = max(_signed_serials(ground, history, policy, now), default=0), is_complete
+    highest, is_complete = readings.serials[cache_key]
+    if not highest and not is_complete:
         return "", f"whether {ground.base} has had a newer file is not known, since its history is not all here"
     if disk.approvals.serial > highest:
         return "", ""

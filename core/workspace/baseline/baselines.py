@@ -1,4 +1,4 @@
-"""The repositories by whose base a lock file is judged, and the commits that the base stands for in each."""
+"""Resolve `--base` to commits in each repository that contains a lock file."""
 
 from __future__ import annotations
 
@@ -23,52 +23,51 @@ HEAD: Final = "HEAD"
 
 
 class Ground(Struct, frozen=True, kw_only=True):
-    """A repository by whose base a lock file is judged."""
+    """A repository and the commits that `--base` resolves to."""
 
     repository: Repository
     base: str
-    """What the operator calls the base."""
+    """The revision as the user specified it."""
     tip: Commit
     left: Commit
-    """Where this branch left the base; the tip where it builds on it."""
     sides: tuple[tuple[str, Commit], ...]
-    """What the lock file is compared with, each with its name: both sides of a merge that goes on."""
+    """Named commits to compare the lock file with. There are several during a merge."""
 
     @classmethod
     def of(cls, repository: Repository, base: str) -> Ground:
-        """The ground that a base gives. Raises UnknownRevisionError and GitError.
+        """Resolve `base` in a repository. Raises UnknownRevisionError or GitError.
 
-        During a merge HEAD stands for both sides of it, and the standards are this side's: the other one comes in.
+        During a merge, HEAD compares with both sides but uses only our side's policy and approvals.
         """
-        merging = repository.sides() if base == HEAD else ()
-        if merging:
-            ours = merging[0].revision
-            sides = tuple((side.label, side.revision) for side in merging)
+        merge_sides = repository.sides() if base == HEAD else ()
+        if merge_sides:
+            ours = merge_sides[0].revision
+            sides = tuple((side.label, side.revision) for side in merge_sides)
             return cls(repository=repository, base=base, tip=ours, left=ours, sides=sides)
         tip = repository.commit_at(base)
-        left = repository.left_at(tip)
-        return cls(repository=repository, base=base, tip=tip, left=left, sides=((base, left),))
+        merge_base = repository.left_at(tip)
+        return cls(repository=repository, base=base, tip=tip, left=merge_base, sides=((base, merge_base),))
 
     @classmethod
     def pinned(cls, repository: Repository, outer: Ground) -> Ground | None:
-        """The ground of a submodule: the commits of it that the outer base has; None where it has none in the place.
+        """Return the submodule commits pinned by the outer baseline, or None if the submodule is new.
 
-        What its own branches are called says nothing: from where they are fetched is for a change of the outer one to
-        choose. Raises UnknownRevisionError for a commit that was not fetched, and GitError.
+        The submodule's own branches are ignored because the change controls its remote. Raises UnknownRevisionError for
+        an unfetched commit, or GitError.
         """
-        place = inside(repository.root, outer.repository.root) or b""
-        left = outer.submodule_at(outer.left, place, repository)
-        if left is None:
-            place, left = outer.moved_from(repository)
-        if left is None:
+        git_path = inside(repository.root, outer.repository.root) or b""
+        merge_base = outer.submodule_at(outer.left, git_path, repository)
+        if merge_base is None:
+            git_path, merge_base = outer.moved_from(repository)
+        if merge_base is None:
             return None
-        tip = outer.submodule_at(outer.tip, place, repository) or left
-        return cls(repository=repository, base=outer.base, tip=tip, left=left, sides=((outer.base, left),))
+        tip = outer.submodule_at(outer.tip, git_path, repository) or merge_base
+        return cls(repository=repository, base=outer.base, tip=tip, left=merge_base, sides=((outer.base, merge_base),))
 
     def submodule_at(self, revision: Commit, place: bytes, inner: Repository) -> Commit | None:
-        """The commit of a submodule that a revision here has in a place; None when it is none there.
+        """Return the submodule commit that a revision pins at `git_path`, or None.
 
-        `inner` is the repository that is there now. Raises UnknownRevisionError when it lacks the commit.
+        `inner` is the checked-out submodule. Raises UnknownRevisionError if it lacks the commit.
         """
         id_ = self.repository.submodule_at(revision, place)
         if id_ is None:
@@ -76,59 +75,55 @@ class Ground(Struct, frozen=True, kw_only=True):
         try:
             return replace(inner.commit_at(id_), name=self.base)
         except UnknownRevisionError as error:
-            shown = reveal(os.fsdecode(place))
+            display_path = reveal(os.fsdecode(place))
             raise UnknownRevisionError(
-                f"{self.called(revision)} has the submodule {shown} at {id_[:12]}, which is not in this clone of it",
+                f"{self.called(revision)} has the submodule {display_path} at {id_[:12]}, which is not in this clone of it",
                 code=error.code,
-                hint=f"fetch it first: git -C {shlex.quote(shown)} fetch origin {id_}",
+                hint=f"fetch it first: git -C {shlex.quote(display_path)} fetch origin {id_}",
             ) from error
 
     def moved_from(self, inner: Repository) -> tuple[bytes, Commit | None]:
-        """Where a submodule was that has another place now, with its commit there: one that is gone, and known here."""
-        for place in self.repository.submodules_gone(self.left):
+        """Return the old path and commit of a removed submodule whose commit exists in `inner`."""
+        for git_path in self.repository.submodules_gone(self.left):
             with contextlib.suppress(UnknownRevisionError):
-                return place, self.submodule_at(self.left, place, inner)
+                return git_path, self.submodule_at(self.left, git_path, inner)
         return b"", None
 
     @property
     def revisions(self) -> tuple[Commit, ...]:
-        """Those whose policies count."""
+        """The commits whose policies apply."""
         return (self.tip,) if self.tip.id == self.left.id else (self.tip, self.left)
 
     def called(self, revision: Commit) -> str:
-        """What people call one of its revisions."""
+        """Return the display name of the tip or the merge base."""
         return self.base if revision.id == self.tip.id else f"where this branch left {self.base}"
 
 
 class KnownGrounds(Struct, frozen=True):
-    """Grounds that were found, so that each is looked for once, however many lock files are judged by it.
-
-    What a base stands for can change; whoever looks anew has to `forget`.
-    """
+    """Resolves each baseline once. Call `clear` if refs may have moved."""
 
     _of: dict[tuple[Path, str], Ground | UnknownRevisionError] = msgspec.field(default_factory=dict)
     _pinned: dict[tuple[Path, Path, str], Ground | None] = msgspec.field(default_factory=dict)
 
     def forget(self) -> None:
-        """Find everything anew."""
         self._of.clear()
         self._pinned.clear()
 
     def of(self, repository: Repository, base: str) -> Ground:
-        """The ground that a base gives. Raises as `Ground.of` does."""
+        """A cached `Baseline.resolve`."""
         key = (repository.root, base)
         if key not in self._of:
             try:
                 self._of[key] = Ground.of(repository, base)
             except UnknownRevisionError as error:
                 self._of[key] = error
-        found = self._of[key]
-        if isinstance(found, UnknownRevisionError):
-            raise found
-        return found
+        result = self._of[key]
+        if isinstance(result, UnknownRevisionError):
+            raise result
+        return result
 
     def pinned(self, inner: Repository, outer: Ground) -> Ground | None:
-        """The ground of a submodule. Raises as `Ground.pinned` does."""
+        """A cached `Baseline.resolve_submodule`."""
         key = (inner.root, outer.repository.root, outer.base)
         if key not in self._pinned:
             self._pinned[key] = Ground.pinned(inner, outer)
@@ -138,13 +133,11 @@ class KnownGrounds(Struct, frozen=True):
 def grounds_of(
     repositories: Sequence[Repository], base: str, *, path: Path, directory: Path, known: KnownGrounds
 ) -> tuple[Ground, ...]:
-    """The grounds that a base gives for a file, outermost first, in the repositories around it, innermost first.
+    """Return a file's baselines, outermost first. `repositories` is innermost first. Raises GitError.
 
-    A repository can lie in another one's working tree and be under its version control, as a submodule or as files
-    that were there before. Then it is a part of the other, and a change of the outer one decides which repository it
-    is. So the outer base comes first. The inner one has a say as the commit that the outer base has of it. Where that
-    had no submodule in the place, the inner one has no say. `directory` is where the operator stands: in an inner
-    repository they may name a revision that the outer one does not have. Raises GitError.
+    If an outer repository tracks an inner one's path, as a submodule or as files, a change to the outer one controls
+    it. The outer baseline therefore comes first, and the inner repository applies only at the commit pinned there, if
+    any. If the current `directory` is in the inner repository, `base` need not exist in the outer one.
     """
     chain = [repositories[0]]
     for repository in repositories[1:]:
@@ -159,20 +152,20 @@ def grounds_of(
         if not any(kinds) and not _by_link(repository, inner, path):
             break
         chain.append(repository)
-    found = [known.of(chain[-1], base)]
+    baselines = [known.of(chain[-1], base)]
     for inner in reversed(chain[:-1]):
-        outer = found[-1]
+        outer = baselines[-1]
         pinned = None if _by_link(outer.repository, inner, path) else known.pinned(inner, outer)
         if pinned is None:
             break
-        found.append(pinned)
-    return tuple(found)
+        baselines.append(pinned)
+    return tuple(baselines)
 
 
 def _by_link(outer: Repository, inner: Repository, path: Path) -> bool:
-    """Whether a path leads into a repository by way of another place of the one around it."""
-    within = inside(inner.root, outer.root) or b""
-    return any(not name.startswith(within + b"/") for name in outer.names(path))
+    """Return whether `path` reaches `inner` through a symlink elsewhere in `outer`."""
+    inner_path = inside(inner.root, outer.root) or b""
+    return any(not name.startswith(inner_path + b"/") for name in outer.names(path))
 
 
 def _heads(repository: Repository) -> Iterator[Commit]:

@@ -1,4 +1,4 @@
-"""Puts together what counts for a lock file with a base, and what its change proposes."""
+"""Build a lock file's review context from its base revision."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ from lockwarden.core.workspace.files.working_tree_context import StandardsOnDisk
 
 
 class _Policies(Struct, frozen=True, kw_only=True):
-    """The policies that count, and whether the one on disk is another."""
+    """The effective policies, and whether the working tree's policy differs from them."""
 
     policy: Policy
     files: tuple[StandardFile, ...]
     differs: bool
     unreadable: tuple[InputError, ...] = ()
-    """Why others of the base do not count."""
+    """Errors for base policies that could not be applied."""
 
 
 def judged_by(
@@ -45,16 +45,16 @@ def judged_by(
     directory: Path,
     now: datetime,
 ) -> Standards:
-    """Everything but the sides and the day: policies and approvals of the base, and what is proposed beside them.
+    """Load the base's policy and approvals, and any proposed changes. The caller sets `sides` and `today`.
 
-    What of the base cannot be read counts for nothing, and lets nothing of the change count. The answer stays open: a
-    change that repairs it can be reviewed, and never ends well. `now` is the time at which keys hold or have expired.
-    Raises InputError when nobody can tell what there is.
+    An unreadable base file is not replaced by the change's version. It leaves the review incomplete, so a change that
+    fixes it can be reviewed but cannot pass. `now` determines key validity. Raises InputError if the base cannot be
+    inspected.
     """
     policies = _policies(grounds, lock_file, disk, readings, named, directory)
-    ground = grounds[0]
-    _refuse_list_in_reach(disk, ground)
-    approvals = approvals_at_base(ground, disk, policies.policy, readings, settled=not policies.unreadable, now=now)
+    baseline = grounds[0]
+    _refuse_list_in_reach(disk, baseline)
+    approvals = approvals_at_base(baseline, disk, policies.policy, readings, settled=not policies.unreadable, now=now)
     unreadable = (*policies.unreadable, *approvals.unreadable)
     proposed = None
     if policies.differs or approvals.proposed is not None:
@@ -67,14 +67,14 @@ def judged_by(
         approvals=approvals.counting,
         problems=(
             *disk.problems,
-            *_not_judged_by(unreadable, ground),
-            *_told(policies.differs, disk.policy.path, _before(policies), "policy", ground),
+            *_not_judged_by(unreadable, baseline),
+            *_told(policies.differs, disk.policy.path, _before(policies), "policy", baseline),
             *_told(
                 approvals.proposed is not None,
                 disk.approvals.path,
                 approvals.before or (APPROVALS_FILE if approvals.unreadable else ""),
                 "approvals",
-                ground,
+                baseline,
             ),
             *_taken(approvals.taken, disk.approvals, policies.policy),
             *approvals.problems,
@@ -91,11 +91,16 @@ def judged_by(
 
 
 def _refuse_list_in_reach(disk: StandardsOnDisk, ground: Ground) -> None:
-    """A policy out of the change's reach must not be led by a list of signers that the change can write."""
-    found, name = disk.found, disk.policy.allowed_signers.path
-    if found is not None and disk.outside and name and way_of(found.path.parent / name, ground.repository.root).enters:
+    """Reject an external policy whose allowed signers file the change can modify."""
+    policy_file, name = disk.found, disk.policy.allowed_signers.path
+    if (
+        policy_file is not None
+        and disk.outside
+        and name
+        and way_of(policy_file.path.parent / name, ground.repository.root).enters
+    ):
         raise InputError(
-            f"{found.name} names the list of allowed signers {name}, which lies in the working tree under review",
+            f"{policy_file.name} names the list of allowed signers {name}, which lies in the working tree under review",
             hint="keep the list outside of it, beside the policy",
         )
 
@@ -110,28 +115,28 @@ def _policies(
 ) -> _Policies:
     if disk.outside:
         return _Policies(policy=disk.policy, files=disk.policy_files, differs=False)
-    at_its_place: frozenset[tuple[Path, bytes] | None]
+    current_path_versions: frozenset[tuple[Path, bytes] | None]
     unreadable: list[InputError] = []
     if named is not None:
         files = named_at(grounds, named_from(directory, named[0]))
         if not files:
             raise not_there(*named, where=f" at {grounds[0].base}, which counts for what a change can reach")
-        at_its_place = frozenset(file.place for file in files)
+        current_path_versions = frozenset(file.place for file in files)
     else:
-        found = governing(grounds, lock_file)
-        files, at_its_place = found.files, found.at_its_place
-        unreadable += found.unreadable
-    read: list[tuple[BaseFile, Policy]] = []
+        base_policies = governing(grounds, lock_file)
+        files, current_path_versions = base_policies.files, base_policies.at_its_place
+        unreadable += base_policies.unreadable
+    parsed: list[tuple[BaseFile, Policy]] = []
     for file in files:
         try:
-            read.append((file, readings.policy(file, on_disk=disk.policy_place)))
+            parsed.append((file, readings.policy(file, on_disk=disk.policy_place)))
         except PolicyError as error:
             unreadable.append(error)
-    known = {*at_its_place, *(file.place for file in files)}
+    base_versions = {*current_path_versions, *(file.place for file in files)}
     return _Policies(
-        policy=together(policy for _, policy in read) if read else NO_POLICY,
-        files=tuple(file.told() for file, _ in read),
-        differs=disk.policy_place not in known,
+        policy=together(policy for _, policy in parsed) if parsed else NO_POLICY,
+        files=tuple(file.told() for file, _ in parsed),
+        differs=disk.policy_place not in base_versions,
         unreadable=tuple(unreadable),
     )
 
@@ -148,7 +153,7 @@ def _not_judged_by(unreadable: Iterable[InputError], ground: Ground) -> Iterator
 
 
 def _before(policies: _Policies) -> str:
-    """What the base's policy is called, be it one that cannot be read."""
+    """Return the base policy's path, even if it is unreadable."""
     return policies.policy.path or (POLICY_FILE_NAME if policies.unreadable else "")
 
 

@@ -1,4 +1,4 @@
-"""What the history of a base says of hashes that came to providers: for which of their versions they were locked."""
+"""Search the base's history for the provider versions to which newly added hashes belonged."""
 
 from __future__ import annotations
 
@@ -24,33 +24,32 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.workspace.baseline.baselines import Ground
 
 MAX_STATES: Final = 20
-"""How far back the history of one lock file is read."""
+"""Limit on earlier versions read per lock file."""
 MAX_HOLDING: Final = 20
-"""Earlier lock files that are read of those that have one hash."""
 _HASH: Final = re.compile(rb'"((?:h1|zh):[^"\n]{1,200})"')
 
 
 class LockedInHistory:
-    """The lock files of a base's last commits, wherever they lay.
+    """The lock files in a base's recent commits, indexed by hash.
 
-    Each is read only where one of its hashes is asked for. What cannot be read says nothing.
+    Files are parsed on demand, and invalid ones are skipped.
     """
 
     def __init__(self, files: Iterable[bytes], second_reader: SecondReader) -> None:
-        """`files` are their contents, those that are newest first."""
+        """`files` are the lock files' contents, newest first."""
         self._files = tuple(files)
         self._second_reader = second_reader
         self._read: dict[int, LockFile | None] = {}
         self._holding: defaultdict[bytes, list[int]] = defaultdict(list)
-        for place, data in enumerate(self._files):
-            for each in dict.fromkeys(_HASH.findall(data)):
-                self._holding[each].append(place)
+        for index, data in enumerate(self._files):
+            for hash_text in dict.fromkeys(_HASH.findall(data)):
+                self._holding[hash_text].append(index)
 
     def entries(self, address: ProviderAddress, hashes: Iterable[Hash]) -> Iterator[LockedProvider]:
-        """How a provider was locked with any of these hashes; the same entry may come again."""
-        places = (self._holding.get(hash_.text.encode(), ())[:MAX_HOLDING] for hash_ in hashes)
-        for place in dict.fromkeys(each for some in places for each in some):
-            lock_file = self._at(place)
+        """Yield the provider's entry from each file that contains any of the hashes. Entries may repeat."""
+        matches = (self._holding.get(hash_.text.encode(), ())[:MAX_HOLDING] for hash_ in hashes)
+        for index in dict.fromkeys(file_index for indexes in matches for file_index in indexes):
+            lock_file = self._at(index)
             entry = None if lock_file is None else lock_file.provider(address)
             if entry is not None:
                 yield entry
@@ -67,12 +66,12 @@ class LockedInHistory:
 
 
 class KnownHistories(Struct, frozen=True):
-    """The histories that were looked into, so that each is read once, however many lock files are held against it."""
+    """Reads each base's history once."""
 
     _of: dict[tuple[Path, str], LockedInHistory] = msgspec.field(default_factory=dict)
 
     def of(self, ground: Ground, second_reader: SecondReader) -> LockedInHistory:
-        """The history of a base; empty where git cannot tell it."""
+        """Return the base's history, which is empty if Git fails."""
         key = (ground.repository.root, ground.left.id)
         if key not in self._of:
             try:
@@ -90,69 +89,69 @@ def locked_before(
     histories: KnownHistories,
     second_reader: SecondReader,
 ) -> Mapping[ProviderAddress, tuple[LockedElsewhere, ...]]:
-    """How the main line up to the base locked the providers of a file to which hashes came.
+    """Return earlier entries of the providers that gained hashes.
 
-    Only the base's own history counts, never the commits of the change. Empty where no hash came, so that no other
-    change pays for it. Where hashes of the same version changed, the file's own history is read further back.
+    Uses only the base's history, never the change's commits, and reads nothing if no hash was added. If hashes changed
+    without a version change, the file's own history is searched further back.
     """
-    came = {entry.address: hashes for entry in lock_file.providers if (hashes := _came(entry, sides))}
-    if not came:
+    added = {entry.address: hashes for entry in lock_file.providers if (hashes := _came(entry, sides))}
+    if not added:
         return {}
-    place = f"in the history of {ground.base}"
-    found: defaultdict[ProviderAddress, dict[LockedElsewhere, None]] = defaultdict(dict)
+    location = f"in the history of {ground.base}"
+    by_address: defaultdict[ProviderAddress, dict[LockedElsewhere, None]] = defaultdict(dict)
     history = histories.of(ground, second_reader)
     for entry in lock_file.providers:
-        for earlier in history.entries(entry.address, _changed(entry, sides) if entry.address in came else ()):
-            found[entry.address].setdefault(LockedElsewhere.of(earlier, place))
-    asked = {
+        for earlier in history.entries(entry.address, _changed(entry, sides) if entry.address in added else ()):
+            by_address[entry.address].setdefault(LockedElsewhere.of(earlier, location))
+    unresolved = {
         entry.address
         for entry in lock_file.providers
-        if _same_version(entry, sides) and not _known(entry, came.get(entry.address, ()), found[entry.address])
+        if _same_version(entry, sides) and not _known(entry, added.get(entry.address, ()), by_address[entry.address])
     }
-    for past in _earlier(ground, lock_file, second_reader) if asked else ():
+    for past in _earlier(ground, lock_file, second_reader) if unresolved else ():
         for provider in past.providers:
-            if provider.address in asked:
-                found[provider.address].setdefault(LockedElsewhere.of(provider, place))
-    return {address: tuple(ways) for address, ways in found.items() if ways}
+            if provider.address in unresolved:
+                by_address[provider.address].setdefault(LockedElsewhere.of(provider, location))
+    return {address: tuple(locks) for address, locks in by_address.items() if locks}
 
 
 def _came(entry: LockedProvider, sides: Sequence[BaseSide]) -> frozenset[Hash]:
-    """The usable hashes of an entry that it had at no side."""
-    held = (side.entry(entry.address) for side in sides)
+    """Return the entry's usable hashes that no side of the base has."""
+    base_entries = (side.entry(entry.address) for side in sides)
     usable = frozenset(hash_ for hash_ in entry.hash_set if hash_.usable)
-    return usable.difference(*(provider.hash_set for provider in held if provider is not None))
+    return usable.difference(*(provider.hash_set for provider in base_entries if provider is not None))
 
 
 def _changed(entry: LockedProvider, sides: Sequence[BaseSide]) -> frozenset[Hash]:
-    """The hashes that came to an entry, and those that went from it while the version stayed."""
-    held = (side.entry(entry.address) for side in sides)
-    went = (
+    """Return the added hashes, plus those removed without a version change."""
+    base_entries = (side.entry(entry.address) for side in sides)
+    removed = (
         provider.hash_set - entry.hash_set
-        for provider in held
+        for provider in base_entries
         if provider is not None and provider.version == entry.version
     )
-    return _came(entry, sides).union(*went)
+    return _came(entry, sides).union(*removed)
 
 
 def _same_version(entry: LockedProvider, sides: Sequence[BaseSide]) -> bool:
-    held = (side.entry(entry.address) for side in sides)
-    return any(provider is not None and provider.version == entry.version for provider in held)
+    base_entries = (side.entry(entry.address) for side in sides)
+    return any(provider is not None and provider.version == entry.version for provider in base_entries)
 
 
 def _known(entry: LockedProvider, hashes: Iterable[Hash], ways: Iterable[LockedElsewhere]) -> bool:
-    """Whether all of these hashes were locked for the version of the entry before."""
-    own = (way.hashes for way in ways if way.version == entry.version)
-    return frozenset(hashes) <= frozenset[Hash]().union(*own)
+    """Return whether all the hashes were previously locked for the entry's version."""
+    hash_sets = (lock.hashes for lock in ways if lock.version == entry.version)
+    return frozenset(hashes) <= frozenset[Hash]().union(*hash_sets)
 
 
 def _earlier(ground: Ground, lock_file: LockFile, second_reader: SecondReader) -> Iterator[LockFile]:
     try:
-        past = ground.repository.earlier_states(
+        history = ground.repository.earlier_states(
             Path(lock_file.path), limit=MAX_STATES, now=lock_file.data, start=ground.left
         )
     except GitError:
         return
-    for revision in past:
+    for revision in history:
         try:
             data = ground.repository.plain_file(revision.revision, revision.path)
             if data is not None:
@@ -165,13 +164,13 @@ def _earlier(ground: Ground, lock_file: LockFile, second_reader: SecondReader) -
 def earlier_lock_file(
     data: bytes, second_reader: SecondReader, *, path: str, name: str, client: Client | None = None
 ) -> LockFile:
-    """What a lock file said at a revision that is called `name`. Raises GitError when it cannot be read."""
-    shown = f"{path} at {name}"
+    """Parse a lock file from the revision `name`. Raises GitError if it is invalid."""
+    display_path = f"{path} at {name}"
     try:
-        return parse(data, path=shown, second_reader=second_reader, client=client)
+        return parse(data, path=display_path, second_reader=second_reader, client=client)
     except LockFileError as error:
         raise GitError(
-            f"{shown} cannot be compared with: {error.message}",
+            f"{display_path} cannot be compared with: {error.message}",
             code=ProblemCode.BASE_UNREADABLE,
             hint="choose a revision at which the lock file was sound",
         ) from error

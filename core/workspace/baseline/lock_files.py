@@ -1,4 +1,4 @@
-"""What a lock file was at its base, and whom it named there as the client that keeps it."""
+"""Read a lock file's base version and the client in its header."""
 
 from __future__ import annotations
 
@@ -39,52 +39,48 @@ UNREADABLE: Final = frozenset(
         "lfs-pointer",
     }
 )
-"""Codes of errors that say what the file of a revision is; the others say that nobody could look."""
+"""Error codes for an unusable committed file, as opposed to a Git failure."""
 
 
 class KnownSides(Struct, frozen=True):
-    """Lock files as they were at bases. Each is looked for once, until whoever looks anew has to `forget`."""
+    """Reads each lock file's base version once, until `clear` is called."""
 
     _there: dict[tuple[Path, str, str, bytes], FileAtRevision | GitError | None] = msgspec.field(default_factory=dict)
 
     def forget(self) -> None:
-        """Look for everything anew."""
         self._there.clear()
 
     def of(self, ground: Ground, lock_file: LockFile, second_reader: SecondReader) -> tuple[BaseSide, ...]:
-        """What a lock file was on each side of a base. Raises GitError when nobody could look."""
+        """Return the lock file on each side of the base. Raises GitError if Git fails."""
         return tuple(
             self._side(ground.repository, lock_file, revision, second_reader, name=name)
             for name, revision in ground.sides
         )
 
     def client(self, ground: Ground, lock_file: LockFile) -> Client | None:
-        """Whom the lock file named at a base, this side first; None where it was not there, or named nobody.
-
-        Raises GitError when nobody could look.
-        """
-        found = (self._file(ground.repository, revision, lock_file) for _, revision in ground.sides)
-        named = (client_named_in(each.data) for each in found if isinstance(each, FileAtRevision))
-        return next((client for client in named if client is not None), None)
+        """Return the client in the base lock file's header, preferring our side, or None. Raises GitError."""
+        files = (self._file(ground.repository, revision, lock_file) for _, revision in ground.sides)
+        clients = (client_named_in(file.data) for file in files if isinstance(file, FileAtRevision))
+        return next((client for client in clients if client is not None), None)
 
     def _side(
         self, repository: Repository, lock_file: LockFile, revision: Commit, second_reader: SecondReader, *, name: str
     ) -> BaseSide:
-        """What a lock file was at a revision; as it is of the base, no change under review makes that worse."""
+        """Load one side. An unreadable file is recorded instead of raised, since the change did not cause it."""
         side = BaseSide(name=name, commit=revision.id, ref=revision.ref, lock_file=None)
-        there = self._file(repository, revision, lock_file)
-        if there is None:
+        base_file = self._file(repository, revision, lock_file)
+        if base_file is None:
             return side
-        if isinstance(there, GitError):
-            return replace(side, unreadable=there.message, elsewhere=there.code == _SUBMODULE)
-        side = replace(side, client=client_named_in(there.data), renamed_from=there.renamed_from or "")
+        if isinstance(base_file, GitError):
+            return replace(side, unreadable=base_file.message, elsewhere=base_file.code == _SUBMODULE)
+        side = replace(side, client=client_named_in(base_file.data), renamed_from=base_file.renamed_from or "")
         path, client = lock_file.path, lock_file.client
         try:
             earlier = (
-                replace(lock_file, path=f"{path} at {name}")  # most files of a change are what they were
-                if there.data == lock_file.data
+                replace(lock_file, path=f"{path} at {name}")  # Most lock files are unchanged, so skip parsing.
+                if base_file.data == lock_file.data
                 else earlier_lock_file(
-                    there.data, second_reader, path=side.renamed_from or path, name=name, client=client
+                    base_file.data, second_reader, path=side.renamed_from or path, name=name, client=client
                 )
             )
         except GitError as error:
@@ -92,7 +88,7 @@ class KnownSides(Struct, frozen=True):
         return replace(side, lock_file=earlier, moved=moves(earlier, lock_file))
 
     def _file(self, repository: Repository, revision: Commit, lock_file: LockFile) -> FileAtRevision | GitError | None:
-        """The file at a revision, or the error that says that it is none."""
+        """Return the file at a revision, the error that makes it unusable, or None if it is missing."""
         key = (repository.root, revision.id, lock_file.path, lock_file.data)
         if key not in self._there:
             try:
@@ -105,7 +101,6 @@ class KnownSides(Struct, frozen=True):
 
 
 def unreadable_at(side: BaseSide) -> Problem:
-    """That a lock file could not be read at a side of the base, which is none of the change's doing."""
     return Problem(
         code=ProblemCode.BASE_UNREADABLE,
         severity=Severity.WARNING,
@@ -115,7 +110,7 @@ def unreadable_at(side: BaseSide) -> Problem:
 
 
 def about_the_file(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Client | None) -> Iterator[Problem]:
-    """What there is to say of the lock file itself; `given` is the client that the operator named."""
+    """Yield problems for an unreadable, new or renamed lock file, or a change of client."""
     for side in sides:
         if side.elsewhere:
             yield Problem(

@@ -1,8 +1,8 @@
-"""By what a change is judged: the policies and the approvals of its base, never those that it brings.
+"""Read the policies and approvals that apply to a change from its base, never from the change itself.
 
-Two policies count: the one that governed the lock file where the branch left the base, and the one at the base's tip.
-So a key that was pinned after the branch left counts. A branch that starts before a rule was made gains nothing by it.
-They are looked for from every path that the file had or has: a file that is moved takes along what governed it.
+The policies at both the merge base and the base's tip apply, so branching before a rule or key pin was added does not
+evade it. Policies are searched from the lock file's current and previous paths, so moving it does not evade them
+either.
 """
 
 from __future__ import annotations
@@ -30,35 +30,33 @@ from lockwarden.core.workspace.files.policy_named_files import at_revision
 from lockwarden.core.workspace.files.working_tree_context import sha256_of
 
 _DIGITS: Final = 12
-"""Of a commit ID in a sentence."""
 _NOT_READABLE: Final = frozenset({"not-a-file", "too-large"})
-"""Codes of what a revision has in the place of a policy or of approvals."""
+"""Error codes for an unusable policy or approvals file."""
 _NO_FILE_THERE: Final = frozenset(
     {"folder", "submodule", "symlink-outside", "broken-symlink", "lfs-pointer", "too-large", "outside"}
 )
-"""Codes of what can stand in the place of a lock file at a revision, so that it tells of no other path."""
+"""Error codes for a base lock file from which no previous path can be derived."""
 
 
 class BaseFile(Struct, frozen=True, kw_only=True):
-    """A policy or a file of approvals at a revision of the base."""
+    """A policy or approvals file at a base commit."""
 
     ground: Ground
     revision: Commit
     name: str
-    """Its path in the repository."""
+    """The repository-relative path."""
     data: bytes
 
     @property
     def place(self) -> tuple[Path, bytes]:
-        """What it is on disk: two files of equal places and bytes are one."""
+        """The absolute path and normalized contents, for comparing versions of a file."""
         return self.ground.repository.root / self.name, with_line_feeds(self.data)
 
     def shown(self, on_disk: tuple[Path, bytes] | None) -> str:
-        """What people call it: the path alone where the disk has the same."""
+        """Return the path, with the commit ID if the working tree's version differs."""
         return self.name if self.place == on_disk else f"{self.name} at {self.revision.id[:_DIGITS]}"
 
     def told(self) -> StandardFile:
-        """The same for reports."""
         return StandardFile(
             path=self.name,
             digest=sha256_of(self.data),
@@ -68,114 +66,116 @@ class BaseFile(Struct, frozen=True, kw_only=True):
 
 
 class Governing(Struct, frozen=True, kw_only=True):
-    """The policies of a base that govern a lock file."""
+    """The base policies that apply to a lock file."""
 
     files: tuple[BaseFile, ...]
-    """Each once, those of the tip first."""
+    """Distinct files, starting with the tip's."""
     at_its_place: frozenset[tuple[Path, bytes] | None]
-    """What governs the path that it has now, at each of the revisions; None where nothing does."""
+    """The policy for the lock file's current path at each revision, or None where there is none."""
     unreadable: tuple[InputError, ...] = ()
-    """What stands in the place of a policy and is no file that can be read."""
+    """Errors for policy paths that are not readable files."""
 
 
 def governing(grounds: Sequence[Ground], lock_file: LockFile) -> Governing:
-    """The policies that govern a lock file in each repository that holds it, from each of its paths upwards.
-
-    Raises GitError when nobody can tell what a revision has.
-    """
-    found: dict[tuple[Path, bytes], BaseFile] = {}
-    here: set[tuple[Path, bytes] | None] = set()
+    """Find the nearest policy above each of the lock file's paths in each baseline. Raises GitError."""
+    by_version: dict[tuple[Path, bytes], BaseFile] = {}
+    current_path_versions: set[tuple[Path, bytes] | None] = set()
     unreadable: dict[str, InputError] = {}
-    for ground in grounds:
-        for revision in ground.revisions:
+    for baseline in grounds:
+        for revision in baseline.revisions:
             files = []
-            for place in _places(ground, revision, lock_file):
+            for git_path in _places(baseline, revision, lock_file):
                 try:
-                    files.append(_nearest(ground, revision, place))
+                    files.append(_nearest(baseline, revision, git_path))
                 except GitError as error:
                     files.append(None)
                     unreadable[error.message] = base_only(error)
-            here.add(None if files[0] is None else files[0].place)
+            current_path_versions.add(None if files[0] is None else files[0].place)
             for file in files:
                 if file is not None:
-                    found.setdefault(file.place, file)
-    if len(grounds) > 1 and len(here) > 1:
-        here.discard(None)  # one of the repositories has one for it
-    return Governing(files=tuple(found.values()), at_its_place=frozenset(here), unreadable=tuple(unreadable.values()))
+                    by_version.setdefault(file.place, file)
+    if len(grounds) > 1 and len(current_path_versions) > 1:
+        current_path_versions.discard(None)  # At least one of the repositories has a policy.
+    return Governing(
+        files=tuple(by_version.values()),
+        at_its_place=frozenset(current_path_versions),
+        unreadable=tuple(unreadable.values()),
+    )
 
 
 def base_only(error: GitError) -> GitError:
-    """The same error, when it says what a file of a revision is. Raises it when it says that nobody could look."""
+    """Return an error that describes an unusable committed file. Re-raise any other Git failure."""
     if error.code not in _NOT_READABLE:
         raise error
     return error
 
 
 def _nearest(ground: Ground, revision: Commit, place: bytes) -> BaseFile | None:
-    there = ground.repository.nearest_file(revision, place, POLICY_FILE_NAME)
-    return None if there is None else BaseFile(ground=ground, revision=revision, name=there[0], data=there[1])
+    result = ground.repository.nearest_file(revision, place, POLICY_FILE_NAME)
+    return None if result is None else BaseFile(ground=ground, revision=revision, name=result[0], data=result[1])
 
 
 def _places(ground: Ground, revision: Commit, lock_file: LockFile) -> tuple[bytes, ...]:
-    """The paths by which the file can be governed at a revision: those it has, and those it had.
+    """Return the lock file's current paths and those it may have had at a revision.
 
-    A file that was nowhere may be any of those that are gone, moved and changed. Which of them it is most like is for
-    the change to choose. So what governed each of them counts. Only one with the very same bytes is known to be it.
+    The change's author controls similarity, so a new file could be any deleted lock file, moved and edited. All of
+    those paths are included unless one has identical contents.
     """
     repository, path = ground.repository, Path(lock_file.path)
-    places = [*repository.names(path)]
+    paths = [*repository.names(path)]
     try:
-        there = repository.file_at(revision, path, now=lock_file.data)
+        base_file = repository.file_at(revision, path, now=lock_file.data)
     except GitError as error:
         if error.code not in _NO_FILE_THERE:
             raise
     else:
-        if there is not None:
-            places += [os.fsencode(each) for each in (there.renamed_from, there.linked_to) if each]
-        if there is None or (there.renamed_from and with_line_feeds(there.data) != with_line_feeds(lock_file.data)):
-            places += repository.gone(revision, path.name)
-    return tuple(dict.fromkeys(places))
+        if base_file is not None:
+            paths += [os.fsencode(old_path) for old_path in (base_file.renamed_from, base_file.linked_to) if old_path]
+        if base_file is None or (
+            base_file.renamed_from and with_line_feeds(base_file.data) != with_line_feeds(lock_file.data)
+        ):
+            paths += repository.gone(revision, path.name)
+    return tuple(dict.fromkeys(paths))
 
 
 def named_at(grounds: Sequence[Ground], path: Path) -> tuple[BaseFile, ...]:
-    """The file that the operator named by a path in the working tree, at the revisions of the base that have it.
+    """Return the base versions of an explicitly selected policy inside the working tree.
 
-    Raises GitError when it cannot be read, or when a link leads it out of the tree.
+    Raises GitError if it is unreadable or a symlink points outside the repository.
     """
-    found: dict[tuple[Path, bytes], BaseFile] = {}
-    for ground in grounds:
-        for revision in ground.revisions:
-            for name in ground.repository.names(path):
-                there = ground.repository.linked_file(revision, name)
-                if there is not None:
-                    file = BaseFile(ground=ground, revision=revision, name=os.fsdecode(name), data=there[1])
-                    found.setdefault(file.place, file)
+    by_version: dict[tuple[Path, bytes], BaseFile] = {}
+    for baseline in grounds:
+        for revision in baseline.revisions:
+            for name in baseline.repository.names(path):
+                result = baseline.repository.linked_file(revision, name)
+                if result is not None:
+                    file = BaseFile(ground=baseline, revision=revision, name=os.fsdecode(name), data=result[1])
+                    by_version.setdefault(file.place, file)
                     break
-        if found:
+        if by_version:
             break
-    return tuple(found.values())
+    return tuple(by_version.values())
 
 
 class Readings(Struct, frozen=True):
-    """What was read of files of a base, so that each is read once, however many lock files it is for."""
+    """Parses each base policy and approvals file once."""
 
     policies: dict[tuple[str, Path, bytes, str], Policy] = msgspec.field(default_factory=dict)
     approvals: dict[tuple[str, bytes], Approvals] = msgspec.field(default_factory=dict)
     serials: dict[Hashable, tuple[int, bool]] = msgspec.field(default_factory=dict)
-    """The highest serial number of approvals that a base had under a signature, by base and policies, and whether all
-    of its history is here."""
+    """The highest signed serial number and whether the history is complete, by baseline and policy."""
 
     def policy(self, file: BaseFile, *, on_disk: tuple[Path, bytes] | None) -> Policy:
-        """Read a policy of the base. Raises PolicyError, which names the revision."""
-        folder = (file.ground.repository.root / file.name).parent
-        key = (file.shown(on_disk), folder, file.data, file.revision.id)
+        """Parse a base policy. Raises PolicyError, which identifies the revision."""
+        directory = (file.ground.repository.root / file.name).parent
+        key = (file.shown(on_disk), directory, file.data, file.revision.id)
         if key not in self.policies:
             files = at_revision(file.ground.repository, file.revision, file.name)
-            self.policies[key] = policy_of(file.data, path=key[0], folder=folder, files=files)
+            self.policies[key] = policy_of(file.data, path=key[0], folder=directory, files=files)
         return self.policies[key]
 
     def approvals_in(self, file: BaseFile, *, on_disk: tuple[Path, bytes] | None) -> Approvals:
-        """Read approvals of the base. Raises ApprovalsError, which names the revision."""
+        """Parse a base approvals file. Raises ApprovalsError, which identifies the revision."""
         key = (file.shown(on_disk), file.data)
         if key not in self.approvals:
             self.approvals[key] = read_approvals(file.data, path=key[0])
@@ -183,37 +183,34 @@ class Readings(Struct, frozen=True):
 
 
 class BaseApprovals(Struct, frozen=True, kw_only=True):
-    """The approvals that a base has."""
+    """The approvals in a baseline."""
 
     counting: Approvals
     withdrawn: Approvals
-    """Those that were there where the branch left it and are not any more at its tip."""
+    """Approvals present at the merge base but not at the tip."""
     files: tuple[BaseFile | None, ...]
-    """The file at the tip, and where the branch left the base; None where there is none."""
+    """The file at the tip and at the merge base, or None if missing."""
     signatures: tuple[bytes | None, ...]
-    """What lay beside each as a signature over it."""
+    """Each file's detached signature."""
     unreadable: tuple[InputError | None, ...]
-    """Why they could not be read there; then they count for nothing."""
+    """Each file's read error. An unreadable file provides no approvals."""
 
 
 def approvals_of(ground: Ground, on_disk: tuple[Path, bytes] | None, readings: Readings) -> BaseApprovals:
-    """The approvals of a base: what its tip has. Its own branch put them there, and nobody has withdrawn them since.
-
-    Raises GitError when nobody can tell what a revision has.
-    """
-    read = [_approvals_at(ground, revision, on_disk, readings) for revision in ground.revisions]
-    counting, left = read[0][1], read[-1][1]
-    kept = {identity_of(record) for record in counting.records}
-    withdrawn = tuple(record for record in left.records if identity_of(record) not in kept)
+    """Load the base's approvals. Only those still present at its tip apply. Raises GitError."""
+    results = [_approvals_at(ground, revision, on_disk, readings) for revision in ground.revisions]
+    effective, at_merge_base = results[0][1], results[-1][1]
+    tip_ids = {identity_of(record) for record in effective.records}
+    withdrawn = tuple(record for record in at_merge_base.records if identity_of(record) not in tip_ids)
     return BaseApprovals(
-        counting=counting,
+        counting=effective,
         withdrawn=Approvals(records=withdrawn),
-        files=tuple(file for file, _, _ in read),
+        files=tuple(file for file, _, _ in results),
         signatures=tuple(
             None if file is None else signature_at(ground, revision)
-            for revision, (file, _, _) in zip(ground.revisions, read, strict=True)
+            for revision, (file, _, _) in zip(ground.revisions, results, strict=True)
         ),
-        unreadable=tuple(error for _, _, error in read),
+        unreadable=tuple(error for _, _, error in results),
     )
 
 
@@ -234,7 +231,7 @@ def _approvals_at(
 
 
 def signature_at(ground: Ground, revision: Commit) -> bytes | None:
-    """The signature beside the approvals at a revision; None without one, and nothing for what is no plain file."""
+    """Return the approvals signature at a revision: None if missing, empty if oversized or not a regular file."""
     for name in SIGNATURE_FILES:
         try:
             data = ground.repository.plain_file(revision, name)
@@ -247,5 +244,5 @@ def signature_at(ground: Ground, revision: Commit) -> bytes | None:
 
 
 def identity_of(record: Approval) -> Approval:
-    """A record wherever it stands, and whoever signed it."""
+    """Strip an approval's location and signature for comparison."""
     return msgspec.structs.replace(record, path="", line=0, signature=None)

@@ -1,4 +1,4 @@
-"""What it means that entries are gone: reads from disk what the configuration requires, and from git what it had."""
+"""Check removed lock file entries against the current and base configurations."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values.errors import GitError
 
 _MOST_CALLERS: Final = 500
-"""Configuration files of a base that are looked through for a call of one folder, those that are nearest first."""
+"""Limit on base configuration files searched for a module call, nearest first."""
 _CALLER_BYTES: Final = 1024 * 1024
-"""Of each of them."""
+"""Size limit per file."""
 
 
 def about_absence(
@@ -42,32 +42,35 @@ def about_absence(
     place: bytes | None = None,
     moved: bool = False,
 ) -> tuple[Problem, ...]:
-    """What speaks against the removal of entries; nothing is read when none is gone. Raises GitError.
+    """Return problems caused by removing entries. Reads nothing if none was removed. Raises GitError.
 
-    `place` is where the lock file lay at the base, when that is not where it lies now; `moved` says that it is known to
-    be somewhere else now.
+    `git_path` is the lock file's path in the base, if different. `moved` means that it is known to have moved.
     """
     sides = comparable(sides)
-    gone = tuple(removed_entries(lock_file, sides))
-    first = sides[0].lock_file if sides else None
-    if not gone or first is None:
+    removed = tuple(removed_entries(lock_file, sides))
+    base_lock_file = sides[0].lock_file if sides else None
+    if not removed or base_lock_file is None:
         return ()
-    folder = Path(lock_file.path).parent
-    client = client_of(decode(first.data))
+    directory = Path(lock_file.path).parent
+    client = client_of(decode(base_lock_file.data))
     within = repository.root
-    required, others = (required_on_disk(folder, within=within, client=each) for each in (client, client.other))
-    at = place if place is not None else _place(Path(lock_file.path), sides, repository)
-    had = moved or required.found or any(_had_configuration(repository, side.commit, at) for side in sides)
-    still = any(required.requires(provider.address) for provider in gone)
+    required, required_by_other = (
+        required_on_disk(directory, within=within, client=reader) for reader in (client, client.other)
+    )
+    base_path = place if place is not None else _place(Path(lock_file.path), sides, repository)
+    had_configuration = (
+        moved or required.found or any(_had_configuration(repository, side.commit, base_path) for side in sides)
+    )
+    still_required = any(required.requires(provider.address) for provider in removed)
     return tuple(
         absence_problems(
-            gone,
+            removed,
             lock_file,
             required,
             base=sides[0].name,
-            had_configuration=had,
-            by_other_client=others,
-            called_by=_caller(repository, sides[0].commit, at) if still else "",
+            had_configuration=had_configuration,
+            by_other_client=required_by_other,
+            called_by=_caller(repository, sides[0].commit, base_path) if still_required else "",
         )
     )
 
@@ -75,18 +78,20 @@ def about_absence(
 def about_what_is_unknown(
     repository: Repository, lock_file: LockFile, sides: Sequence[BaseSide], *, place: bytes, moved: bool = False
 ) -> tuple[Problem, ...]:
-    """What is open where nobody knows what a lock file locked that is gone: whether something needs it.
+    """Check whether a deleted lock file whose base version is unreadable may still be needed.
 
-    `place` and `moved` are as for `about_absence`. Raises GitError.
+    See `check_removed_entries` for the arguments. Raises GitError.
     """
-    unread = tuple(side for side in sides if side.unreadable)
-    if lock_file.providers or len(unread) < len(sides) or not unread:
+    unreadable = tuple(side for side in sides if side.unreadable)
+    if lock_file.providers or len(unreadable) < len(sides) or not unreadable:
         return ()
-    folder = Path(lock_file.path).parent
+    directory = Path(lock_file.path).parent
     client = lock_file.client
-    required = tuple(required_on_disk(folder, within=repository.root, client=each) for each in (client, client.other))
-    had = moved or any(_had_configuration(repository, side.commit, place) for side in unread)
-    problem = unknown_absence_problem(required, base=unread[0].name, had_configuration=had)
+    required = tuple(
+        required_on_disk(directory, within=repository.root, client=reader) for reader in (client, client.other)
+    )
+    had_configuration = moved or any(_had_configuration(repository, side.commit, place) for side in unreadable)
+    problem = unknown_absence_problem(required, base=unreadable[0].name, had_configuration=had_configuration)
     return () if problem is None else (problem,)
 
 
@@ -96,23 +101,23 @@ def _place(path: Path, sides: Iterable[BaseSide], repository: Repository) -> byt
 
 
 def _had_configuration(repository: Repository, commit: str, place: bytes) -> bool:
-    """Whether a lock file's folder had files that say what is required: the clients' own, or a generator's."""
+    """Return whether the lock file's directory had Terraform, OpenTofu or generator configuration at a commit."""
     names = map(os.fsdecode, names_at(repository.git, commit, place.rpartition(b"/")[0]))
     return any(is_configuration(name) or (name.endswith(".hcl") and name != LOCK_FILE_NAME) for name in names)
 
 
 def _caller(repository: Repository, commit: str, place: bytes) -> str:
-    """A configuration file of a commit that calls a lock file's folder as a module by its name; empty for none.
+    """Return a file that calls the lock file's directory as a module, or an empty string.
 
-    Only a base is asked: whatever is on disk a change could bring. Raises GitError.
+    Searches only the base commit, because the change could add a caller on disk. Raises GitError.
     """
-    folder = posixpath.dirname(os.fsdecode(place))
-    if not folder:
+    directory = posixpath.dirname(os.fsdecode(place))
+    if not directory:
         return ""
-    name = os.fsencode(posixpath.basename(folder))
-    listed = files_of(repository.git, commit, lambda path: _may_call(os.fsdecode(path), folder))
-    files = {os.fsdecode(each.path): each.id for each in listed if each.kind is ObjectKind.FILE}
-    for path in sorted(files, key=lambda each: (-_shared(each, folder), each))[:_MOST_CALLERS]:
+    name = os.fsencode(posixpath.basename(directory))
+    listed = files_of(repository.git, commit, lambda path: _may_call(os.fsdecode(path), directory))
+    files = {os.fsdecode(entry.path): entry.id for entry in listed if entry.kind is ObjectKind.FILE}
+    for path in sorted(files, key=lambda candidate: (-_shared(candidate, directory), candidate))[:_MOST_CALLERS]:
         try:
             data = read_object(repository.git, files[path], "blob", limit=_CALLER_BYTES, doing="look for a call")
             if name not in data:
@@ -120,8 +125,11 @@ def _caller(repository: Repository, commit: str, place: bytes) -> str:
             module = module_of([SourceFile(body=body_of(data, path), override=False, test=False)])
         except (GitError, UnreadableProblem):
             continue
-        beside = posixpath.dirname(path)
-        if any(posixpath.normpath(posixpath.join(beside, call.replace("\\", "/"))) == folder for call in module.calls):
+        caller_directory = posixpath.dirname(path)
+        if any(
+            posixpath.normpath(posixpath.join(caller_directory, call.replace("\\", "/"))) == directory
+            for call in module.calls
+        ):
             return path
     return ""
 
@@ -132,6 +140,5 @@ def _may_call(path: str, folder: str) -> bool:
 
 
 def _shared(path: str, folder: str) -> int:
-    """How many folders a path has in common with another, from the root on."""
     pairs = zip(path.split("/"), folder.split("/"), strict=False)
     return sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))

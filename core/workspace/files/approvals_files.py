@@ -1,4 +1,4 @@
-"""The file of approvals that goes with a lock file: where it is, reading it, saving it."""
+"""Locate, read and save the approvals file and its signature."""
 
 from __future__ import annotations
 
@@ -13,25 +13,25 @@ from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import ApprovalsError, SaveError
 
 MAX_SIGNATURE: Final = 64 * 1024
-"""Size of a detached signature, which has a kilobyte or two."""
+"""A typical detached signature is 1 to 2 KiB."""
 
 
 def approvals_path(lock_file: Path, *, root: Path | None) -> Path:
-    """Where the approvals are that count for a lock file: below the repository's `root`.
+    """Return the path of the approvals file, under the repository root if there is one.
 
-    Without a repository they are the nearest upwards that belong to no other user, or else they would be beside it.
+    Otherwise, search upwards for a file that no other user owns, and default to the lock file's directory.
     """
     if root is not None:
         return root / APPROVALS_FILE
-    beside = lock_file.parent.resolve()
-    there = (folder / APPROVALS_FILE for folder in upwards(beside))
-    return next((path for path in there if _is_ours(path)), beside / APPROVALS_FILE)
+    lock_directory = lock_file.parent.resolve()
+    candidates = (directory / APPROVALS_FILE for directory in upwards(lock_directory))
+    return next((path for path in candidates if _is_ours(path)), lock_directory / APPROVALS_FILE)
 
 
 def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
-    """The approvals that count for a lock file; none when there is no such file.
+    """Read a lock file's approvals, which are empty if the file is missing.
 
-    Raises ApprovalsError when it cannot be read, or when it or its folder is a symbolic link.
+    Raises ApprovalsError if it is unreadable, or if it or its directory is a symlink.
     """
     path = approvals_path(lock_file, root=root)
     if _is_link(path.parent):
@@ -42,15 +42,15 @@ def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
     data = read_own_file(path, name=APPROVALS_FILE, limit=MAX_BYTES, error=ApprovalsError)
     if data is None:
         return NO_APPROVALS
-    from lockwarden.core.approvals.read import read_approvals  # most folders have no such file
+    from lockwarden.core.approvals.read import read_approvals  # Rarely needed.
 
     return read_approvals(data, path=APPROVALS_FILE)
 
 
 def read_signature_file(path: Path) -> bytes | None:
-    """The detached signature that lies beside the approvals at `path`; None when there is none.
+    """Return the first detached signature next to the approvals file, or None.
 
-    Of two the first counts. What is no file of a few kilobytes is empty: a signature that nobody can read is malformed.
+    An unreadable signature is returned as empty bytes, so that it is reported as malformed.
     """
     if _is_link(path.parent):
         return None
@@ -65,39 +65,37 @@ def read_signature_file(path: Path) -> bytes | None:
 
 
 def save_signature(path: Path, text: str, *, before: bytes | None) -> Path:
-    """Put an SSH signature beside the approvals at `path`, where one in any form must still be what it was.
-
-    Raises FileChangedError and SaveError as `save_approvals` does.
-    """
-    place = path.with_name(Path(SIGNATURE_FILES[0]).name)
-    save_own_file(place, text.encode(), expected=before)
-    return place
+    """Save an SSH signature next to the approvals file, replacing `before`. Raises like `save_approvals`."""
+    signature_path = path.with_name(Path(SIGNATURE_FILES[0]).name)
+    save_own_file(signature_path, text.encode(), expected=before)
+    return signature_path
 
 
 def save_approvals(path: Path, data: bytes, *, before: Approvals) -> None:
-    """Replace the approvals at `path`, which must still be those that were read, by `data`.
+    """Save the approvals file, creating its directory if needed.
 
-    The folder is made when there is none. Raises FileChangedError when the file is not what was read, SaveError when it
-    cannot be written.
+    Raises FileChangedError if the file no longer matches `before`, and SaveError if writing fails.
     """
-    folder = path.parent
-    if _is_link(folder):
-        raise SaveError(f"{folder} is a symbolic link, and nothing is written through it", hint="make a folder of it")
+    directory = path.parent
+    if _is_link(directory):
+        raise SaveError(
+            f"{directory} is a symbolic link, and nothing is written through it", hint="make a folder of it"
+        )
     try:
-        folder.mkdir(exist_ok=True)
+        directory.mkdir(exist_ok=True)
     except OSError as error:
         raise SaveError(
-            f"the folder {folder} cannot be made: {reason_of(error)}",
+            f"the folder {directory} cannot be made: {reason_of(error)}",
             hint="check what is there, and that you may write to the folder around it",
         ) from error
     save_own_file(path, data, expected=before.data if before.path else None)
 
 
 def _is_ours(path: Path) -> bool:
-    """Whether something is there in the place of the file, and neither it nor its folder is another user's."""
+    """Return whether the path exists and no other user owns it or its directory."""
     return os.path.lexists(path) and not (is_anothers(path) or is_anothers(path.parent))
 
 
 def _is_link(path: Path) -> bool:
-    """Whether there is a link; False also when that cannot be told, which opening the file will."""
-    return os.path.islink(path)  # noqa: PTH114 - the method raises
+    """Return False on errors, which are reported when the file is opened."""
+    return os.path.islink(path)  # noqa: PTH114 - pathlib may raise

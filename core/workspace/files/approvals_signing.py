@@ -1,4 +1,4 @@
-"""Signs the approvals of a repository as they stand: a higher serial number, and a detached signature beside them."""
+"""Increment the approvals file's serial number and write a detached signature."""
 
 from __future__ import annotations
 
@@ -27,25 +27,25 @@ from lockwarden.core.workspace.files.approvals_files import (
 )
 
 _MOST: Final = 1_000_000_000
-"""Serial numbers that nobody gets to by signing; one may be named all the same."""
+"""Normal signing never reaches this. Higher numbers require `--serial`."""
 
 
 class ToSign(Struct, frozen=True, kw_only=True):
-    """The approvals that a signature would be over, as they lie on disk, and what signing makes of them."""
+    """The current approvals file and the updated contents to sign."""
 
     path: Path
     before: Approvals
     signature_before: bytes | None
-    """The SSH signature that lies beside them; it will be replaced."""
+    """The existing SSH signature, which will be replaced."""
     data: bytes
-    """What is signed: the same records under a higher serial number."""
+    """The same approvals with the new serial number."""
     serial: int
     signer: str
-    """Who the document will say signs it; may be empty."""
+    """The signer recorded in the file. May be empty."""
 
 
 class Signed(Struct, frozen=True, kw_only=True):
-    """What was written."""
+    """The saved files and the parsed signature."""
 
     approvals: Path
     signature: Path
@@ -53,39 +53,40 @@ class Signed(Struct, frozen=True, kw_only=True):
 
 
 def approvals_to_sign(path: str, *, serial: int, signer: str, environ: Mapping[str, str]) -> ToSign:
-    """The approvals that go with a lock file or a folder; their number becomes `serial` at least.
+    """Prepare the approvals for a lock file or directory, with a serial number of at least `serial`.
 
-    An empty `signer` is filled in by the mail address of git's settings. Raises InputError where there are none or they
-    cannot be read, GitError, ToolError, and OwnFileEditError where the number cannot be written into them.
+    `signer` defaults to the previous signer, then the Git email address. Raises InputError if the file is missing or
+    unreadable, OwnFileEditError if the serial number cannot be updated, GitError or ToolError.
     """
-    named = Path(path)
-    lock_file = named / LOCK_FILE_NAME if named.is_dir() else named
+    target = Path(path)
+    lock_file = target / LOCK_FILE_NAME if target.is_dir() else target
     repository = find_repository(lock_file, environ)
     root = None if repository is None else repository.root
-    place = approvals_path(lock_file, root=root)
+    approvals_file = approvals_path(lock_file, root=root)
     before = read_approvals_file(lock_file, root=root)
     if not before.path:
         raise InputError(
-            f"there is nothing to sign: {place} does not exist",
+            f"there is nothing to sign: {approvals_file} does not exist",
             hint="record an approval in the review first, with R or the key that your settings have for it",
         )
-    higher = max(before.serial, _committed_serial(repository)) + 1
-    number = max(higher, serial)
+    next_serial = max(before.serial, _committed_serial(repository)) + 1
+    number = max(next_serial, serial)
     if number > _MOST and serial < number:
         raise InputError(
-            f"{place} or the last commit of it has the serial number {higher - 1}, and few higher ones would be left",
+            f"{approvals_file} or the last commit of it has the serial number {next_serial - 1}, and few higher ones would be left",
             hint="whoever wrote it may want that nothing can be signed any more: write the last number that was signed"
             f" there, or say --serial {number}",
         )
-    name = signer or before.signer or _mail(identity(place.parent.parent, environ))
-    signature = place.with_name(Path(SIGNATURE_FILES[0]).name)
-    other = place.with_name(Path(SIGNATURE_FILES[1]).name)
-    if other.exists():
+    name = signer or before.signer or _mail(identity(approvals_file.parent.parent, environ))
+    signature = approvals_file.with_name(Path(SIGNATURE_FILES[0]).name)
+    other_signature = approvals_file.with_name(Path(SIGNATURE_FILES[1]).name)
+    if other_signature.exists():
         raise InputError(
-            f"{other} is there, a signature in another form", hint="remove it, or sign with the tool that made it"
+            f"{other_signature} is there, a signature in another form",
+            hint="remove it, or sign with the tool that made it",
         )
     return ToSign(
-        path=place,
+        path=approvals_file,
         before=before,
         signature_before=read_own_file(signature, name=str(signature), limit=MAX_SIGNATURE, error=ApprovalsError),
         data=with_serial(before, number, name),
@@ -95,20 +96,22 @@ def approvals_to_sign(path: str, *, serial: int, signer: str, environ: Mapping[s
 
 
 def sign_approvals(to_sign: ToSign, *, key: str, environ: Mapping[str, str], on_terminal: bool) -> Signed:
-    """Sign them, and write both files; an empty `key` stands for the one that git's settings name.
+    """Sign and save the approvals. An empty `key` selects Git's signing key.
 
-    Where anything goes wrong before the second file is written, no signature holds: what is there is not over what is
-    there. Raises InputError, ToolError, FileChangedError and SaveError.
+    A failure between the two writes leaves a signature that does not verify. Raises InputError, ToolError,
+    FileChangedError or SaveError.
     """
-    chosen = key or ssh_signing_key(to_sign.path.parent.parent, environ)
-    text, read = sign(to_sign.data, key=chosen, namespace=NAMESPACE, environ=environ, on_terminal=on_terminal)
+    signing_key = key or ssh_signing_key(to_sign.path.parent.parent, environ)
+    text, ssh_signature = sign(
+        to_sign.data, key=signing_key, namespace=NAMESPACE, environ=environ, on_terminal=on_terminal
+    )
     save_approvals(to_sign.path, to_sign.data, before=to_sign.before)
     signature = save_signature(to_sign.path, text, before=to_sign.signature_before)
-    return Signed(approvals=to_sign.path, signature=signature, read=read)
+    return Signed(approvals=to_sign.path, signature=signature, read=ssh_signature)
 
 
 def _committed_serial(repository: Repository | None) -> int:
-    """The number that the last commit has: a file that was put back must not get a number that was used already."""
+    """Return the serial number at HEAD, so that a reverted file does not reuse a number."""
     if repository is None:
         return 0
     try:

@@ -1,4 +1,4 @@
-"""Reads a lock file as the client that uses it does: with what that one takes entries for besides."""
+"""Interpret lock files as a specific client does, including OpenTofu's address mapping."""
 
 from __future__ import annotations
 
@@ -22,10 +22,7 @@ if TYPE_CHECKING:
 
 
 def read_for_client(path: Path, second_reader: SecondReader, *, client: Client | None = None) -> LockFile:
-    """Read a lock file, or the one in a folder, by the rules of `client` or else of the one that the file names.
-
-    It blocks; raises LockFileError and LockFileInvalidError as `read` does.
-    """
+    """Read a lock file, or the one in a directory, for `client` or the client in its header. Raises LockFileError."""
     return as_client_reads(read(path, second_reader, client=client), second_reader, client=client)
 
 
@@ -36,25 +33,25 @@ def as_client_reads(
     client: Client | None,
     required: Callable[[], Required] | None = None,
 ) -> LockFile:
-    """A lock file that was read by whatever rules, by those of `client` or else of the one that the file names.
+    """Reinterpret a parsed lock file for `client` or the client in its header. Performs blocking I/O.
 
-    OpenTofu takes entries that Terraform wrote for entries of its own as well. A file that names nobody is read without
-    that: who uses it is not known. `required` tells what its configuration requires, where that does not lie beside it
-    on disk. It blocks; raises LockFileInvalidError where that client refuses the file.
+    OpenTofu maps Terraform registry entries to its own registry. No mapping applies if the client is unknown.
+    `required` loads the provider requirements, by default from the lock file's directory. Raises LockFileInvalidError
+    if the client rejects the file.
     """
-    user = client or client_named_in(lock_file.data)
-    by = user or Client.OPENTOFU
-    if lock_file.client is not by:
-        lock_file = parse(lock_file.data, path=lock_file.path, second_reader=second_reader, client=by)
-    already = bool(lock_file.moved) or any(provider.read_as is not None for provider in lock_file.providers)
-    if user is not Client.OPENTOFU:
-        return as_it_stands(lock_file) if already else lock_file
+    known_client = client or client_named_in(lock_file.data)
+    effective_client = known_client or Client.OPENTOFU
+    if lock_file.client is not effective_client:
+        lock_file = parse(lock_file.data, path=lock_file.path, second_reader=second_reader, client=effective_client)
+    is_mapped = bool(lock_file.moved) or any(provider.read_as is not None for provider in lock_file.providers)
+    if known_client is not Client.OPENTOFU:
+        return as_it_stands(lock_file) if is_mapped else lock_file
     needs = _Needs(required or _beside(lock_file))
-    return lock_file if already else as_opentofu_reads(lock_file, needed=needs, both=needs.both)
+    return lock_file if is_mapped else as_opentofu_reads(lock_file, needed=needs, both=needs.both)
 
 
 class _Needs:
-    """Whether a configuration requires a provider, or may; it is read when that is asked."""
+    """Tests whether a configuration may require a provider, reading it on first use."""
 
     def __init__(self, required: Callable[[], Required]) -> None:
         self._required = cache(required)
@@ -64,19 +61,18 @@ class _Needs:
         return not required.found or bool(required.open) or required.requires(address)
 
     def both(self, old: ProviderAddress, new: ProviderAddress) -> bool:
-        """Whether it certainly requires an entry's provider by its whole address, and the one it is taken for, too."""
+        """Return whether the configuration requires `new`, and also `old` with an explicit host."""
         required = self._required()
         return required.requires(new) and not required.leaves_host_open(old)
 
 
 def _beside(lock_file: LockFile) -> Callable[[], Required]:
-    """Reads the configuration in a lock file's folder."""
 
-    def read_it() -> Required:
-        from lockwarden.core.system.configuration_files import required_on_disk  # few entries need an answer
+    def load_requirements() -> Required:
+        from lockwarden.core.system.configuration_files import required_on_disk  # Rarely needed.
 
-        folder = Path(os.path.realpath(Path(lock_file.path).parent))
-        within = folder_with_git(folder / "any") or folder
-        return required_on_disk(folder, within=within, client=Client.OPENTOFU)
+        directory = Path(os.path.realpath(Path(lock_file.path).parent))
+        within = folder_with_git(directory / "any") or directory
+        return required_on_disk(directory, within=within, client=Client.OPENTOFU)
 
-    return read_it
+    return load_requirements

@@ -1,4 +1,4 @@
-"""Which recorded approvals count for a lock file, and what else there is; for a change, see `approvals_of_a_change`."""
+"""Determine which approvals apply to a lock file. See `baseline.approvals` for runs with a base revision."""
 
 from __future__ import annotations
 
@@ -17,36 +17,36 @@ from lockwarden.core.workspace.files.working_tree_context import StandardsOnDisk
 
 
 class JudgedApprovals(Struct, frozen=True, kw_only=True):
-    """The approvals that count, and what else there is."""
+    """The effective approvals, with their files and problems."""
 
     counting: Approvals
     proposed: Approvals | None = None
-    """What would count if the base had what the change brings; None where that makes no difference."""
+    """The approvals that would apply once the change is merged, or None if they are the same."""
     taken: bool = False
-    """The base's policy lets those of the change count, whoever wrote them."""
+    """Whether the base policy accepts the change's own approvals, regardless of author."""
     before: str = ""
-    """The base's file of approvals; empty where it has none."""
+    """The base's approvals file, or empty."""
     files: tuple[StandardFile, ...] = ()
     problems: tuple[Problem, ...] = ()
     unreadable: tuple[InputError, ...] = ()
-    """Why others of the base do not count."""
+    """Errors for base approvals that could not be applied."""
 
 
 def approvals_on_disk(disk: StandardsOnDisk, now: datetime) -> JudgedApprovals:
-    """The approvals on one's own machine: all count, unless the policy wants them signed."""
-    marked, verdict = judged(disk.approvals, disk.signature, disk.policy, now)
+    """Evaluate the working tree's approvals. All apply unless the policy requires signatures."""
+    evaluated, verdict = judged(disk.approvals, disk.signature, disk.policy, now)
     problems: list[Problem] = []
     if verdict is not None:
         from lockwarden.core.approvals.signature_problems import signature_problems
 
         problems += signature_problems(verdict, disk.approvals, disk.policy)
-    counting, unsigned = as_wanted(marked, disk.policy)
-    return JudgedApprovals(counting=counting, files=file_on_disk(disk, verdict), problems=(*problems, *unsigned))
+    effective, unsigned = as_wanted(evaluated, disk.policy)
+    return JudgedApprovals(counting=effective, files=file_on_disk(disk, verdict), problems=(*problems, *unsigned))
 
 
 def as_wanted(approvals: Approvals, policy: Policy) -> tuple[Approvals, list[Problem]]:
-    """The records that count by themselves: where one of the policies wants them signed, those that are."""
-    if not any(each.approvals_signed for each in policy.each):
+    """Drop unsigned approvals, with a warning, if any policy requires signatures."""
+    if not any(member.approvals_signed for member in policy.each):
         return approvals, []
     signed = tuple(record for record in approvals.records if record.signature is not None)
     ignored = len(approvals.records) - len(signed)
@@ -61,7 +61,7 @@ def as_wanted(approvals: Approvals, policy: Policy) -> tuple[Approvals, list[Pro
 def judged(
     approvals: Approvals, signature: bytes | None, policy: Policy, now: datetime
 ) -> tuple[Approvals, DocumentVerdict | None]:
-    """As `judge_signature` judges them; what reads signatures is loaded where there is one."""
+    """Evaluate the signature if there is one, importing the verification code lazily."""
     if signature is None:
         return approvals, None
     from lockwarden.core.approvals.signed_approvals import judge_signature
@@ -70,8 +70,8 @@ def judged(
 
 
 def file_on_disk(disk: StandardsOnDisk, verdict: DocumentVerdict | None) -> tuple[StandardFile, ...]:
-    """The file of approvals on disk as it is told of; none where there is none."""
-    found = disk.approvals
-    if not found.path:
+    """Return the report entry for the working tree's approvals file, if it exists."""
+    approvals = disk.approvals
+    if not approvals.path:
         return ()
-    return (StandardFile(path=found.path, digest=sha256_of(found.data), signature=verdict),)
+    return (StandardFile(path=approvals.path, digest=sha256_of(approvals.data), signature=verdict),)

@@ -1,5 +1,6 @@
-"""Reads lock files from the disk, where whoever makes a change can put a link, a pipe or a folder in their place; and
-asks again and again while a person looks whether they are still what is on disk.
+"""Read lock files from disk and detect modifications.
+
+A change can replace a lock file with a symlink, a pipe or a directory.
 """
 
 from __future__ import annotations
@@ -28,9 +29,9 @@ _Stamp = tuple[int, int, int, int] | None
 
 
 def read(path: Path, second_reader: SecondReader, *, client: Client | None = None) -> LockFile:
-    """Read a lock file, or the one in a folder; symbolic links are followed. `client` is as for `parse`.
+    """Read and parse a lock file, or the one in a directory, following symlinks.
 
-    Raises LockFileError when there is none or it cannot be read, LockFileInvalidError as `parse` does.
+    Raises LockFileError if it is missing or unreadable, and LockFileInvalidError if it is invalid.
     """
     try:
         file = file_of(path)
@@ -40,30 +41,26 @@ def read(path: Path, second_reader: SecondReader, *, client: Client | None = Non
 
 
 def file_of(path: Path) -> Path:
-    """The lock file that is named: a file, or the one in a folder. Raises OSError.
-
-    A folder in the place of a lock file is no folder that has one.
-    """
+    """Append the lock file's name to a directory path, unless the directory has that name. Raises OSError."""
     return path / LOCK_FILE_NAME if path.name != LOCK_FILE_NAME and path.is_dir() else path
 
 
 def _where_else(path: Path) -> str:
-    """What helps where a folder has no lock file."""
     from lockwarden.core.system.lock_file_search import first_below
 
-    below = first_below(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
-    if below is None:
+    nested = first_below(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
+    if nested is None:
         return _INIT
     return Hint(
-        f"there is one below, {below}: take all below with --recursive (-r), or {_INIT}",
+        f"there is one below, {nested}: take all below with --recursive (-r), or {_INIT}",
         Action.SEARCH_RECURSIVELY,
-        path=below,
+        path=nested,
         alternative=_INIT,
     )
 
 
 def read_bytes(path: Path) -> bytes:
-    """The bytes of a regular file of at most MAX_BYTES. Raises LockFileError."""
+    """Read a regular file of at most MAX_BYTES. Raises LockFileError."""
     name = str(path)
     try:
         descriptor = open_to_read(path, follow=True)
@@ -91,19 +88,19 @@ def read_bytes(path: Path) -> bytes:
 
 
 class SeenFiles:
-    """Reads a file only where its size, time or place is another one than when it was read last."""
+    """Detects changes by polling. Rereads a file only if its inode, size or modification time changed."""
 
     def __init__(self) -> None:
         self._known: dict[Path, tuple[_Stamp, bytes, bool]] = {}
 
     def differs(self, path: Path, known: bytes) -> bool:
-        """Whether the file is gone, or holds something else. It blocks, most of the time for no longer than a look.
+        """Return whether the file is missing or no longer contains `expected`. Usually costs one `stat` call.
 
-        A file that is written again within the same instant, with as many bytes, is missed; writing compares anew.
+        Misses a same-size write within the timestamp resolution, so saving compares the contents again.
         """
-        stamp, before = _stamp(path), self._known.get(path)
-        if before is not None and before[0] == stamp and before[1] is known:
-            return before[2]
+        stamp, cached = _stamp(path), self._known.get(path)
+        if cached is not None and cached[0] == stamp and cached[1] is known:
+            return cached[2]
         try:
             differs = stamp is None or read_bytes(path) != known
         except LockFileError:
@@ -114,15 +111,14 @@ class SeenFiles:
 
 def _stamp(path: Path) -> _Stamp:
     try:
-        found = path.stat()
+        status = path.stat()
     except (OSError, ValueError):
         return None
-    return found.st_dev, found.st_ino, found.st_size, found.st_mtime_ns
+    return status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns
 
 
 def is_folder(path: str) -> bool:
-    """Whether it is a folder that is there."""
     try:
         return Path(path).is_dir()
     except (OSError, ValueError):
-        return False  # what is wrong with it is told where it is read
+        return False  # The error is reported when the path is read.

@@ -1,4 +1,4 @@
-"""Saves a lock file so that there is never half of one, and never over somebody else's change."""
+"""Save lock files atomically without overwriting concurrent changes."""
 
 from __future__ import annotations
 
@@ -13,13 +13,11 @@ _AGAIN = "read it again and decide anew"
 
 
 def save(path: Path, data: bytes, *, expected: bytes) -> None:
-    """Replace the content of the lock file `path`, which must still be `expected`, by `data`.
+    """Atomically write `data` if the lock file still contains `expected`.
 
-    A symbolic link stays one: what it points to is replaced, in its own folder and with its mode. Nothing is written
-    when that lies outside of the working tree in which the link is. The new content is on the disk before the name
-    changes, so that a crash leaves either the old file or the new one. Raises LockFileChangedError when the file is
-    another or gone, SaveError when it cannot be written; both leave the file as it is. A change by others within the
-    instant between comparing and renaming is not noticed.
+    For a symlink, the target is replaced and keeps its mode, provided that it is in the same working tree. Raises
+    LockFileChangedError if the file changed or was deleted, and SaveError if writing fails. Both leave the file intact.
+    A change between the last comparison and the rename is not detected.
     """
     target = _unchanged_target(path, expected)
     if data == expected:
@@ -43,14 +41,14 @@ def save(path: Path, data: bytes, *, expected: bytes) -> None:
 
 
 def _unchanged_target(path: Path, expected: bytes) -> Path:
-    """The real file behind a path, if its content is the expected one. Raises LockFileChangedError."""
+    """Return the real path. Raises LockFileChangedError if its contents are not `expected`."""
     try:
         target = path.resolve(strict=True)
-        found = read_bytes(target)
+        actual = read_bytes(target)
     except (OSError, RuntimeError, LockFileError) as error:
         raise LockFileChangedError(
             f"{path} cannot be read any more, so nothing was written: {reason_of(error)}", hint=_AGAIN
         ) from error
-    if found != expected:
+    if actual != expected:
         raise LockFileChangedError(f"{path} was changed since it was read, so nothing was written", hint=_AGAIN)
     return target

@@ -1,4 +1,4 @@
-"""Finds the policy that counts for a lock file, and says who can change it."""
+"""Locate a lock file's policy and determine whether a change can modify it."""
 
 from __future__ import annotations
 
@@ -24,32 +24,29 @@ POLICY_VARIABLE: Final = "LOCKWARDEN_POLICY"
 
 
 class FoundPolicy(Struct, frozen=True, kw_only=True):
-    """A policy file that is there."""
+    """An unparsed policy file."""
 
     path: Path
-    """Absolute."""
+    """An absolute path."""
     name: str
-    """As people know it: relative to the repository's root or the lock file's folder, or as the operator named it."""
+    """The display path: as specified, or relative to the repository root or the lock file's directory."""
     data: bytes
     in_reach: bool
-    """It lies in the repository or beside the lock file, so that the change under review can change it too."""
+    """Whether the change under review can modify the file."""
     chosen_by: str = ""
-    """The option or variable that named it; empty when it was found."""
+    """The option or variable that selected the file. Empty if it was found by searching."""
 
 
 class SearchedPolicy(Struct, frozen=True, kw_only=True):
-    """What was found for a lock file, and what was not taken on the way."""
+    """The selected policy file and any that were skipped."""
 
     found: FoundPolicy | None
     anothers: tuple[Path, ...] = ()
-    """Nearer ones that do not count, because they belong to another user."""
+    """Nearer policies that were ignored because another user owns them."""
 
 
 def named_policy(option: str | None, environ: Mapping[str, str]) -> tuple[str, str] | None:
-    """The policy that the operator names, with the option or the variable that does; None when none is named.
-
-    Raises InputError for a name that is none.
-    """
+    """Return the explicit policy path and the option or variable that set it, or None. Raises InputError."""
     for text, chosen_by in ((option, POLICY_OPTION), (environ.get(POLICY_VARIABLE), POLICY_VARIABLE)):
         if text is not None:
             if not text.strip() or "\0" in text:
@@ -61,74 +58,77 @@ def named_policy(option: str | None, environ: Mapping[str, str]) -> tuple[str, s
 
 
 def named_from(directory: Path, text: str) -> Path:
-    """The absolute path of a file that is named from a folder.
+    """Make a path absolute, collapsing only its leading `..` components.
 
-    The system knows the folder without links, so the dots that a name begins with lead where they always led. All
-    other dots stay, since what is before them could become a link.
+    Later ones are preserved because a change could turn the preceding directory into a symlink.
     """
-    folder, ahead = Path(os.path.realpath(directory)), Path(text)
-    while ahead.parts[:1] == (os.pardir,):
-        folder, ahead = folder.parent, Path(*ahead.parts[1:])
-    return folder / ahead
+    parent, remaining = Path(os.path.realpath(directory)), Path(text)
+    while remaining.parts[:1] == (os.pardir,):
+        parent, remaining = parent.parent, Path(*remaining.parts[1:])
+    return parent / remaining
 
 
 def find_policy(
     lock_file: Path, *, root: Path | None, option: str | None, environ: Mapping[str, str], directory: Path
 ) -> FoundPolicy | None:
-    """The policy on disk for a lock file; None when there is none.
+    """Return the policy from `option`, then LOCKWARDEN_POLICY, then `search_policy`, or None.
 
-    A file that `option` or else the variable names wins; relative ones start at `directory`. Without, it is what
-    `search_policy` finds. Raises PolicyError when the one that counts cannot be read, InputError when a file is named
-    that is not there.
+    Relative paths are resolved against `directory`. Raises PolicyError if the policy is unreadable or an explicit one
+    is missing.
     """
-    named = named_policy(option, environ)
-    if named is None:
+    explicit_policy = named_policy(option, environ)
+    if explicit_policy is None:
         return search_policy(lock_file, root=root).found
-    text, chosen_by = named
+    text, chosen_by = explicit_policy
     path = named_from(directory, text)
-    in_reach = root is not None and way_of(path, root).enters
-    found = read_named(path, text, chosen_by, in_reach=in_reach)
-    if found is None:
+    untrusted = root is not None and way_of(path, root).enters
+    policy_file = read_named(path, text, chosen_by, in_reach=untrusted)
+    if policy_file is None:
         raise not_there(text, chosen_by)
-    return found
+    return policy_file
 
 
 def search_policy(lock_file: Path, *, root: Path | None) -> SearchedPolicy:
-    """The nearest policy from the lock file's folder up to the repository's `root`, that included.
+    """Find the nearest policy from the lock file's directory up to and including `root`.
 
-    Without a repository it is looked for up to the root of the file system, and files of other users do not count. A
-    lock file that a link in the repository leads out of it has the policy beside it, else that of its name's place.
+    Outside a repository, search up to the filesystem root and skip other users' files. If a symlink leads out of the
+    repository, try the target directory and then the unresolved path's ancestors.
     """
     start = lock_file.parent.resolve()
     if root is None:
         return _anywhere(start)
     top = root.resolve()
-    named = Path(os.path.abspath(lock_file)).parent  # noqa: PTH100 - no link may be followed
+    lexical_parent = Path(os.path.abspath(lock_file)).parent  # noqa: PTH100 - do not follow symlinks
     if start == top or top in start.parents:
-        folders = [*upwards(start, top)]
+        directories = [*upwards(start, top)]
     else:
-        folders = [start, *(upwards(named, top) if named == top or top in named.parents else ())]
-    for folder in folders:
+        directories = [
+            start,
+            *(upwards(lexical_parent, top) if lexical_parent == top or top in lexical_parent.parents else ()),
+        ]
+    for directory in directories:
         name = (
-            (folder / POLICY_FILE_NAME).relative_to(top).as_posix() if folder.is_relative_to(top) else POLICY_FILE_NAME
+            (directory / POLICY_FILE_NAME).relative_to(top).as_posix()
+            if directory.is_relative_to(top)
+            else POLICY_FILE_NAME
         )
-        found = _in(folder, name)
-        if found is not None:
-            return SearchedPolicy(found=found)
+        policy_file = _in(directory, name)
+        if policy_file is not None:
+            return SearchedPolicy(found=policy_file)
     return SearchedPolicy(found=None)
 
 
 def _anywhere(start: Path) -> SearchedPolicy:
-    anothers: list[Path] = []
-    for folder in upwards(start):
-        path = folder / POLICY_FILE_NAME
+    skipped: list[Path] = []
+    for directory in upwards(start):
+        path = directory / POLICY_FILE_NAME
         if is_anothers(path):
-            anothers.append(path)
+            skipped.append(path)
             continue
-        found = _in(folder, POLICY_FILE_NAME if folder == start else str(path))
-        if found is not None:
-            return SearchedPolicy(found=found, anothers=tuple(anothers))
-    return SearchedPolicy(found=None, anothers=tuple(anothers))
+        policy_file = _in(directory, POLICY_FILE_NAME if directory == start else str(path))
+        if policy_file is not None:
+            return SearchedPolicy(found=policy_file, anothers=tuple(skipped))
+    return SearchedPolicy(found=None, anothers=tuple(skipped))
 
 
 def _in(folder: Path, name: str) -> FoundPolicy | None:
@@ -138,9 +138,9 @@ def _in(folder: Path, name: str) -> FoundPolicy | None:
 
 
 def read_named(path: Path, text: str, chosen_by: str, *, in_reach: bool) -> FoundPolicy | None:
-    """The file that the operator named; None when it is not there. Raises PolicyError.
+    """Read an explicit policy, or return None if it is missing.
 
-    Links that the change could have made are not followed at its end.
+    Raises PolicyError if it is unreadable, or is a symlink at an untrusted path.
     """
     data = read_own_file(path, name=text, limit=MAX_BYTES, error=PolicyError, follow_links=not in_reach)
     return (
@@ -149,26 +149,25 @@ def read_named(path: Path, text: str, chosen_by: str, *, in_reach: bool) -> Foun
 
 
 def not_there(text: str, chosen_by: str, where: str = "") -> PolicyError:
-    """The error for a named file that is not there."""
     message = f"there is no such file{where}, and {chosen_by} names it"
     return PolicyError(path=text, diagnostics=(Diagnostic(line=0, message=message, hint="check its name"),))
 
 
 def load_policy(found: FoundPolicy, *, known: Iterable[str] = ()) -> Policy:
-    """Read a policy that was found. Raises PolicyError as `read_policy` does."""
+    """Parse a policy file from disk. Raises PolicyError."""
     from lockwarden.core.workspace.files.policy_named_files import on_disk
 
-    folder = found.path.parent
-    files = on_disk(folder, follow_links=not found.in_reach)
-    return policy_of(found.data, path=found.name, folder=folder, files=files, known=known)
+    directory = found.path.parent
+    files = on_disk(directory, follow_links=not found.in_reach)
+    return policy_of(found.data, path=found.name, folder=directory, files=files, known=known)
 
 
 def policy_of(data: bytes, *, path: str, folder: Path, files: NamedFile, known: Iterable[str] = ()) -> Policy:
-    """What a policy says that lies in a folder, now or at some revision. Raises PolicyError as `read_policy` does.
+    """Parse a policy located in `directory`, on disk or at a revision. Raises PolicyError.
 
-    The folders of its mirrors are spelt as those of sources are, so that both name the same mirror.
+    Mirror paths are normalized like source paths so that the two can be compared.
     """
-    from lockwarden.core.policy.read import read_policy  # most folders have no policy
+    from lockwarden.core.policy.read import read_policy  # Only needed if there is a policy.
     from lockwarden.core.workspace.files.policy_keys import read_gpg_key
 
     return read_policy(

@@ -1,6 +1,6 @@
-"""Gives the files that a policy names, keys and trusted roots, from where the policy itself was read.
+"""Read the keys and trusted roots that a policy references.
 
-With a base that is the same commit: a change under review chooses neither the policy nor what its rules lead to.
+A base policy's files come from the same commit, so the change under review cannot replace them.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ from lockwarden.core.system.project_files import read_own_file
 from lockwarden.core.values.errors import GitError, InputError, OwnFileError
 
 MAX_BYTES: Final = 1024 * 1024
-"""Of a file that a rule names. The public trusted root has seven thousand."""
+"""Size limit per file. Sigstore's public trusted root is about 7 kB."""
 
 
 def on_disk(folder: Path, *, follow_links: bool) -> NamedFile:
-    """Files beside a policy that lies on disk. Links are followed where no change under review could make them."""
+    """Return a reader for files relative to a policy on disk. Set `follow_links` only for trusted paths."""
 
     def read(name: str) -> bytes:
         return _read(folder / name, name, follow_links=follow_links)
@@ -32,13 +32,13 @@ def on_disk(folder: Path, *, follow_links: bool) -> NamedFile:
 
 
 def at_revision(repository: Repository, revision: Commit, policy: str) -> NamedFile:
-    """Files beside a policy of a commit, from the same commit; from the disk only what lies outside the repository."""
+    """Return a reader that uses the policy's commit, and the disk only for absolute paths outside the repository."""
 
-    def there(place: bytes) -> bytes | None:
-        found = repository.linked_file(revision, place)
-        return None if found is None else found[1]
+    def read_blob(git_path: bytes) -> bytes | None:
+        result = repository.linked_file(revision, git_path)
+        return None if result is None else result[1]
 
-    committed = committed_beside(policy, there)
+    committed = committed_beside(policy, read_blob)
 
     def read(name: str) -> bytes:
         path = Path(name)
@@ -50,16 +50,16 @@ def at_revision(repository: Repository, revision: Commit, policy: str) -> NamedF
 
 
 def committed_beside(policy: str, there: Callable[[bytes], bytes | None]) -> NamedFile:
-    """Files beside a policy of a commit, by their names in it alone: where links on a disk lead, others choose.
+    """Return a reader that resolves paths within the policy's commit, ignoring untrusted symlinks on disk.
 
-    `there` gives the bytes of a path of the commit; it raises GitError.
+    `read_blob` returns the contents of a committed path and may raise GitError.
     """
 
     def read(name: str) -> bytes:
-        place = posixpath.normpath(posixpath.join(posixpath.dirname(policy), name))
-        inside = not place.startswith("/") and place.partition("/")[0] != os.pardir
+        git_path = posixpath.normpath(posixpath.join(posixpath.dirname(policy), name))
+        inside = not git_path.startswith("/") and git_path.partition("/")[0] != os.pardir
         try:
-            data = there(os.fsencode(place)) if inside else None
+            data = there(os.fsencode(git_path)) if inside else None
         except GitError as error:
             raise InputError(f"“{name}” cannot be read at the policy's commit: {error.message}") from error
         if data is None:

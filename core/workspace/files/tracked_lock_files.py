@@ -1,4 +1,4 @@
-"""The lock files of whole trees: those that git tracks, and those that it neither tracks nor ignores."""
+"""Find the lock files under a directory, excluding those that Git ignores."""
 
 from __future__ import annotations
 
@@ -20,46 +20,46 @@ from lockwarden.core.system.lock_file_search import FoundLockFile, LinkedFolder,
 from lockwarden.core.values.errors import GitError, LockFileError, LockwardenError
 
 _SECONDS: Final = 10.0
-"""For git to tell what it ignores. Patterns can be written that take it for ever."""
+"""Crafted ignore patterns can make `git check-ignore` hang."""
 _LINKS: Final = "links to folders lead out of the tree and were not followed"
 _IGNORED: Final = "lock files that git ignores were left out"
 _MISSING: Final = "lock files that git tracks are not there"
 
 
 class Tracking(Struct, frozen=True, kw_only=True):
-    """A repository and what it tracks of lock files, links and submodules."""
+    """A repository's tracked lock files, symlinks and submodules."""
 
     repository: Repository
     listed: Mapping[bytes, Listed]
 
     def place(self, path: Path) -> bytes | None:
-        """Where a file lies in the working tree; None when outside."""
+        """Return a file's repository path, or None if it is outside the working tree."""
         return inside(entry_of(path), self.repository.root)
 
 
 class TrackedLockFiles(Struct, frozen=True, kw_only=True):
-    """What was found in one folder and below it."""
+    """The result of a recursive lock file search."""
 
     top: Path
     files: tuple[str | LockFileError, ...]
     nothing: LockFileError | None
-    """Why there is not one, when there is none."""
+    """The error to report if no lock file was found."""
     left_out: tuple[LeftOut, ...]
     tracking: Tracking | None
-    """Of the repository that the folder itself lies in."""
+    """The index of the repository that contains `top`."""
     kept: Mapping[bytes, str]
-    """The files that are looked at, by their place in that repository."""
+    """The selected files by repository path."""
 
 
 def is_lock_file(path: bytes) -> bool:
-    """Whether a path as git writes it names a lock file, or what some disks take for one."""
+    """Return whether a Git path names a lock file, including variants that some filesystems treat as equal."""
     return is_lock_file_name(os.fsdecode(path[path.rfind(b"/") + 1 :]))
 
 
 def prefix_of(top: Path, root: Path) -> bytes | None:
-    """What the paths of all files in a folder begin with, relative to the root; None when it lies outside."""
-    folder = inside(Path(os.path.realpath(top)), root)
-    return folder + b"/" if folder else folder
+    """Return a directory's repository path prefix, or None if it is outside `root`."""
+    directory = inside(Path(os.path.realpath(top)), root)
+    return directory + b"/" if directory else directory
 
 
 def _tracked_below(top: Path, tracking: Tracking) -> set[bytes]:
@@ -68,17 +68,16 @@ def _tracked_below(top: Path, tracking: Tracking) -> set[bytes]:
 
 
 def tree_of(top: Path, open_repository: Callable[[Path], Repository]) -> TrackedLockFiles:
-    """The lock files in a folder and below it. It blocks.
+    """Find the lock files under `top`. Performs blocking I/O.
 
-    What git tracks is looked at wherever it lies. Of the rest, what git ignores and what lies in folders of fetched
-    things is left out and counted. Where git cannot be asked, nothing is left out, and that is told, too.
-    `open_repository` opens the repository in a folder that has a `.git`.
+    Tracked files are always included. Untracked files that are ignored or in download caches are skipped and counted.
+    If Git fails, nothing is skipped and a note is added.
     """
     return _Search(top, open_repository).tree()
 
 
 class _Search:
-    """One folder and all below it."""
+    """The state of one recursive search."""
 
     def __init__(self, top: Path, open_repository: Callable[[Path], Repository]) -> None:
         self._top = top
@@ -88,75 +87,81 @@ class _Search:
         self._open: dict[Path, Tracking | None] = {}
 
     def tree(self) -> TrackedLockFiles:
-        everything = list(files_below(self._top))
-        found = [each for each in everything if isinstance(each, FoundLockFile)]
-        own = self._tracking(folder_with_git(self._top))
-        kept = self._kept(found)
+        entries = list(files_below(self._top))
+        lock_files = [entry for entry in entries if isinstance(entry, FoundLockFile)]
+        index = self._tracking(folder_with_git(self._top))
+        selected = self._kept(lock_files)
         files: list[str | LockFileError] = []
-        for each in everything:
-            match each:
+        for entry in entries:
+            match entry:
                 case UnreadableFolder(path=path, reason=reason):
                     message = f"{path} cannot be looked into: {reason}"
                     files.append(LockFileError(message, path=str(path), hint="check what you may read there"))
-                case FoundLockFile(path=path) if path in kept:
+                case FoundLockFile(path=path) if path in selected:
                     files.append(str(path))
-                case LinkedFolder(path=path) if not self._leads_inside(path, own):
+                case LinkedFolder(path=path) if not self._leads_inside(path, index):
                     self._count(1, "link to a folder leads out of the tree and was not followed", _LINKS)
                 case _:
                     pass
-        places = {place: str(path) for path in kept if own is not None and (place := own.place(path)) is not None}
-        if own is not None:
+        by_git_path = {
+            git_path: str(path)
+            for path in selected
+            if index is not None and (git_path := index.place(path)) is not None
+        }
+        if index is not None:
             self._count(
-                len(_tracked_below(self._top, own) - places.keys()), "lock file that git tracks is not there", _MISSING
+                len(_tracked_below(self._top, index) - by_git_path.keys()),
+                "lock file that git tracks is not there",
+                _MISSING,
             )
         return TrackedLockFiles(
             top=self._top,
             files=tuple(files),
-            nothing=None if files else self._nothing(bool(found)),
+            nothing=None if files else self._nothing(bool(lock_files)),
             left_out=(*self._told, *self._counted()),
-            tracking=own,
-            kept=places,
+            tracking=index,
+            kept=by_git_path,
         )
 
     def _kept(self, found: Iterable[FoundLockFile]) -> Collection[Path]:
         by_repository: defaultdict[Path | None, list[FoundLockFile]] = defaultdict(list)
-        around = folder_with_git(self._top)
+        enclosing_root = folder_with_git(self._top)
         for file in found:
-            by_repository[file.repository or around].append(file)
-        kept: set[Path] = set()
-        for folder, files in by_repository.items():
-            tracking = self._tracking(folder)
-            if tracking is None:
-                kept |= {file.path for file in files}
+            by_repository[file.repository or enclosing_root].append(file)
+        selected: set[Path] = set()
+        for directory, files in by_repository.items():
+            index = self._tracking(directory)
+            if index is None:
+                selected |= {file.path for file in files}
                 continue
-            ours = {file.path for file in files if tracking.place(file.path) in tracking.listed}
-            in_caches = [file for file in files if file.cache and file.path not in ours]
+            tracked_paths = {file.path for file in files if index.place(file.path) in index.listed}
+            in_caches = [file for file in files if file.cache and file.path not in tracked_paths]
             for file in in_caches:
-                what = f"below {file.cache} that git does not track"
-                self._count(1, f"lock file {what} was left out", f"lock files {what} were left out")
-            rest = {file.path for file in files if not file.cache} - ours
-            ignored = self._ignored(tracking.repository, rest)
+                location = f"below {file.cache} that git does not track"
+                self._count(1, f"lock file {location} was left out", f"lock files {location} were left out")
+            untracked = {file.path for file in files if not file.cache} - tracked_paths
+            ignored = self._ignored(index.repository, untracked)
             self._count(len(ignored), "lock file that git ignores was left out", _IGNORED)
-            kept |= ours | (rest - ignored)
-        return kept
+            selected |= tracked_paths | (untracked - ignored)
+        return selected
 
     def _tracking(self, folder: Path | None) -> Tracking | None:
-        """What the repository in a folder tracks; None without one, and where git cannot be asked, which is told."""
+        """Return the repository's index, or None if there is no repository or Git fails."""
         if folder is None:
             return None
-        place = Path(os.path.realpath(folder))
-        if place not in self._open:
-            self._open[place] = self._opened(place)
-        return self._open[place]
+        root = Path(os.path.realpath(folder))
+        if root not in self._open:
+            self._open[root] = self._opened(root)
+        return self._open[root]
 
     def _opened(self, folder: Path) -> Tracking | None:
         try:
             repository = self._open_repository(folder)
-            listed = {each.path: each for each in tracked(repository.git, is_lock_file)}
+            entries = {entry.path: entry for entry in tracked(repository.git, is_lock_file)}
         except LockwardenError as error:
             self._say(f"nothing in {folder} was left out, since git cannot be asked what it tracks: {error.message}")
             return None
-        return Tracking(repository=repository, listed=listed)
+        return Tracking(repository=repository, listed=entries)
 
     def _ignored(self, repository: Repository, paths: Collection[Path]) -> frozenset[Path]:
         limits = replace(repository.git.limits, seconds=_SECONDS)
@@ -180,12 +185,12 @@ class _Search:
             self._counts[one, many] += number
 
     def _counted(self) -> Iterator[LeftOut]:
-        for (one, many), count in sorted(self._counts.items()):
-            yield LeftOut(count=count, message=f"one {one}" if count == 1 else f"{count} {many}")
+        for (singular, plural), count in sorted(self._counts.items()):
+            yield LeftOut(count=count, message=f"one {singular}" if count == 1 else f"{count} {plural}")
 
     def _nothing(self, ignored: bool) -> LockFileError:
-        where = f"in {self._top} or below it"
-        message = f"all lock files {where} are ignored by git" if ignored else f"there is no lock file {where}"
-        if ignored and not any(many == _IGNORED for _, many in self._counts):
-            message = f"git tracks no lock file {where}"
+        location = f"in {self._top} or below it"
+        message = f"all lock files {location} are ignored by git" if ignored else f"there is no lock file {location}"
+        if ignored and not any(plural == _IGNORED for _, plural in self._counts):
+            message = f"git tracks no lock file {location}"
         return LockFileError(message, path=str(self._top), hint="run tofu init or terraform init to make one")

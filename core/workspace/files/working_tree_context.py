@@ -1,4 +1,4 @@
-"""The policy and the approvals that lie on disk for a lock file: what people edit, and what counts without a base."""
+"""Load the working tree's policy and approvals, which apply when there is no base revision."""
 
 from __future__ import annotations
 
@@ -29,43 +29,44 @@ from lockwarden.core.workspace.files.policy_files import (
 
 
 def sha256_of(data: bytes) -> str:
-    """SHA-256 in hexadecimal digits."""
     return hashlib.sha256(data).hexdigest()
 
 
 class StandardsOnDisk(Struct, frozen=True, kw_only=True):
-    """What lies on disk for one lock file."""
+    """The policy and approvals on disk for one lock file."""
 
     found: FoundPolicy | None
     policy: Policy
     approvals: Approvals
     approvals_path: Path
     signature: bytes | None
-    """What lies beside the approvals as a signature over them; None without any, and where there are no approvals."""
+    """The approvals file's detached signature, or None if either is missing."""
     problems: tuple[Problem, ...]
 
     @property
     def outside(self) -> bool:
-        """Whether the operator named a policy that no change of the repository reaches."""
+        """Whether the user selected a policy that no change to the repository can modify."""
         return self.found is not None and not self.found.in_reach
 
     @property
     def policy_place(self) -> tuple[Path, bytes] | None:
-        """The policy's place and text; None when there is none."""
+        """The policy's path and normalized contents, or None."""
         return None if self.found is None else (self.found.path, with_line_feeds(self.found.data))
 
     @property
     def approvals_place(self) -> tuple[Path, bytes] | None:
-        """The same of the approvals."""
+        """The approvals file's path and normalized contents, or None."""
         return (self.approvals_path, with_line_feeds(self.approvals.data)) if self.approvals.path else None
 
     @property
     def policy_files(self) -> tuple[StandardFile, ...]:
-        """The policy for reports."""
-        found = self.found
-        if found is None:
+        """The policy's report entry, if any."""
+        policy_file = self.found
+        if policy_file is None:
             return ()
-        return (StandardFile(path=found.name, digest=sha256_of(found.data), outside=not found.in_reach),)
+        return (
+            StandardFile(path=policy_file.name, digest=sha256_of(policy_file.data), outside=not policy_file.in_reach),
+        )
 
 
 def on_disk(
@@ -77,30 +78,29 @@ def on_disk(
     read: Callable[[FoundPolicy], Policy],
     lenient: bool,
 ) -> StandardsOnDisk:
-    """What lies on disk for a lock file; `named` is the policy that the operator names, with what names it.
+    """Load a lock file's policy and approvals from disk. Raises PolicyError or ApprovalsError.
 
-    A named file that is not there is an error, unless it is `lenient` and the file would lie in the repository. Raises
-    PolicyError and ApprovalsError.
+    A missing explicit policy is an error, unless `lenient` is set and its path is inside the repository.
     """
     if named is None:
-        searched = search_policy(place, root=root)
+        result = search_policy(place, root=root)
     else:
         text, chosen_by = named
         path = named_from(directory, text)
-        in_reach = root is not None and way_of(path, root).enters
-        searched = SearchedPolicy(found=read_named(path, text, chosen_by, in_reach=in_reach))
-        if searched.found is None and not (lenient and in_reach):
+        untrusted = root is not None and way_of(path, root).enters
+        result = SearchedPolicy(found=read_named(path, text, chosen_by, in_reach=untrusted))
+        if result.found is None and not (lenient and untrusted):
             raise not_there(text, chosen_by)
-    found = searched.found
+    policy_file = result.found
     approvals = read_approvals_file(place, root=root)
-    beside = approvals_path(place, root=root)
+    approvals_file = approvals_path(place, root=root)
     return StandardsOnDisk(
-        found=found,
-        policy=NO_POLICY if found is None else read(found),
+        found=policy_file,
+        policy=NO_POLICY if policy_file is None else read(policy_file),
         approvals=approvals,
-        approvals_path=beside,
-        signature=read_signature_file(beside) if approvals.path else None,
-        problems=tuple(_passed_over(searched)),
+        approvals_path=approvals_file,
+        signature=read_signature_file(approvals_file) if approvals.path else None,
+        problems=tuple(_passed_over(result)),
     )
 
 
