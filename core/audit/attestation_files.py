@@ -25,13 +25,15 @@ def read_attestations(names: Iterable[str], *, directory: Path) -> tuple[GivenBu
         except OwnFileError as error:
             raise InputError(f"{_OPTION}: {error.message}", hint=error.hint) from error
         if data is None:
-            raise InputError(f"{_OPTION}: there is no file {name}", hint="check its name")
+            raise InputError(f"{_OPTION}: file not found: {name}", hint="check the path")
         if len(data) > MAX_BYTES:
             raise InputError(f"{_OPTION}: {name} is larger than the limit of {MAX_BYTES} bytes")
         try:
             bundles += bundles_in(data, name)
         except EvidenceError as error:
-            raise InputError(f"{_OPTION}: {name} {error}", hint="name a file with Sigstore bundles") from error
+            raise InputError(
+                f"{_OPTION}: {name} {error}", hint="specify a file that contains Sigstore bundles"
+            ) from error
     if len(bundles) > MAX_BUNDLES:
-        raise InputError(f"{_OPTION}: there are {len(bundles)} bundles; the limit is {MAX_BUNDLES}")
+        raise InputError(f"{_OPTION}: too many bundles ({len(bundles)}); the limit is {MAX_BUNDLES}")
     return tuple(bundles)

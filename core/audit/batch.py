@@ -126,7 +126,10 @@ def _about(review: Review) -> tuple[FileProblem, ...]:
     recorded = next((evidence for evidence in _evidence_of(review) if not evidence.vouched), None)
     if recorded is None:
         return ()
-    message = f"of what the evidence says, only good signatures of keys that the policy pins count: {recorded.doubt}"
+    message = (
+        "the evidence bundle is not authenticated, so only valid signatures from keys pinned in the policy are "
+        f"trusted: {recorded.doubt}"
+    )
     code = ProblemCode.EVIDENCE_UNSIGNED
     return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=HOW_TO_VOUCH),)
 

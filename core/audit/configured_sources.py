@@ -125,14 +125,15 @@ def are_the_clients(installation: ProviderInstallation, surroundings: Surroundin
 
 
 def not_served(address: ProviderAddress, reader: Client | None = None) -> Problem:
-    subject = "no client can" if reader is None else f"{CLIENT_NAMES[reader]} cannot"
+    subject = "Terraform and OpenTofu cannot" if reader is None else f"{CLIENT_NAMES[reader]} cannot"
     return Problem(
         code=ProblemCode.NO_SOURCE,
         severity=Severity.WARNING,
-        message=f"no installation method of the CLI configuration serves {address}, so nothing was asked, and {subject}"
-        " install it here",
+        message=f"{address} was not checked because no installation method in the CLI configuration matches it. "
+        f"{subject} install it with this configuration",
         hint=Hint(
-            f"“lockwarden config {address}” shows all methods; name a source, such as --source direct, to check it",
+            f"use `--source direct` to check the origin registry, or run `lockwarden config {address}` to "
+            "list the installation methods",
             Action.ADD_SOURCE,
         ),
     )
@@ -146,7 +147,7 @@ def overridden(release: ReleasePlan, installation: ProviderInstallation) -> Rele
     note = Problem(
         code=ProblemCode.DEV_OVERRIDE,
         severity=Severity.NOTE,
-        message=f"{override.origin} replaces {release.address} with what is in {override.value}",
-        hint="the clients do not hold this provider against the lock file here; elsewhere they do",
+        message=f"{override.origin} overrides {release.address} with the development build in {override.value}",
+        hint="remove the `dev_overrides` entry to enforce the lock file for this provider on this machine",
     )
     return replace(release, chain=(), problems=(*release.problems, note))

@@ -42,8 +42,8 @@ def read_age(days: int | None) -> timedelta | None:
         return None
     if not 1 <= days <= _MOST_DAYS:
         raise InputError(
-            f"--evidence-max-age: {days} is not a number of days from 1 to {_MOST_DAYS}",
-            hint="leave it out for any age",
+            f"--evidence-max-age: expected 1 to {_MOST_DAYS} days, got {days}",
+            hint="omit the option to accept bundles of any age",
         )
     return timedelta(days=days)
 
@@ -56,7 +56,7 @@ def open_evidence(path: str, runtime: Runtime, trust: EvidenceTrust, *, director
     """
     data = _content(path, MAX_SIZE)
     if data is None:
-        raise InputError(f"the evidence {path} is not there", hint="check its name")
+        raise InputError(f"evidence bundle not found: {path}", hint="check the path")
     signature, now = _content(f"{path}{SUFFIX}", _MAX_SIGNATURE), runtime.now()
     authentication = vouching_for(data, signature, _signers(trust.signers, runtime, directory), name=path, now=now)
     replayer = Replayer(read_bundle(data, path), path)
@@ -79,12 +79,12 @@ def _signers(option: str | None, runtime: Runtime, directory: Path) -> AllowedSi
             continue
         if path and runtime.reach.entered(path, directory) is not None:
             raise InputError(
-                f"{chosen_by} names {path}, which the change under review can write, so it could vouch for itself",
-                hint="name a file outside of the working tree; without a base it may lie anywhere",
+                f"cannot trust {path} (from {chosen_by}): the change under review could add its own key to this file",
+                hint="with `--base`, use an allowed signers file outside the working tree",
             )
         data = _content(path, MAX_BYTES)
         if data is None:
-            raise InputError(f"there is no file “{path}”, and {chosen_by} names it", hint="check its name")
+            raise InputError(f"{chosen_by}: file not found: “{path}”", hint="check the path")
         return read_allowed_signers(data, path=path)
     return None
 
@@ -94,10 +94,10 @@ def _content(path: str, limit: int) -> bytes | None:
     try:
         with os.fdopen(open_to_read(Path(path), follow=True), "rb") as stream:
             if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
-                raise InputError(f"{path} cannot be read: it is no file", hint="name a file")
+                raise InputError(f"cannot read {path}: not a regular file", hint="specify the path of a file")
             return stream.read(limit + 1)
     except FileNotFoundError:
         return None
     except (OSError, ValueError) as error:
-        reason = error.strerror if isinstance(error, OSError) else "it is no path"
-        raise InputError(f"{path} cannot be read: {reason}", hint="check its name") from error
+        reason = error.strerror if isinstance(error, OSError) else "invalid path"
+        raise InputError(f"cannot read {path}: {reason}", hint="check the path") from error

@@ -44,9 +44,9 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
         for file in lock_files:
             if lock_file_digest(file.data) not in self.replayer.lock_files:
                 raise InputError(
-                    f"the evidence in {self.name} was made for another lock file than {file.path}, and proves nothing"
-                    " of this one",
-                    hint="a lock file that has changed needs evidence of its own: make it with “lockwarden bundle”",
+                    f"the evidence bundle {self.name} cannot verify {file.path} because it was recorded for "
+                    "a different lock file",
+                    hint="run `lockwarden bundle` again whenever the lock file changes",
                 )
 
     def options(self, options: AuditOptions, *, platforms_named: bool) -> AuditOptions:
@@ -70,7 +70,7 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
     @property
     def note(self) -> str:
         """A notice that the run uses recorded evidence."""
-        message = f"{self.name} is evidence recorded on {self.recorded.when}"
+        message = f"using evidence bundle {self.name}, recorded on {self.recorded.when}"
         return message if self.recorded.vouched else f"{message}; {self.recorded.doubt}"
 
     def names(self, ref: SourceRef) -> RecordedNames:
@@ -90,7 +90,7 @@ class RecordedNames(Struct, frozen=True):
     def expand(self, address: ProviderAddress) -> OciRepository:
         """Return the provider's repository. Raises InputError if none was recorded."""
         if address not in self.repositories:
-            raise InputError("it is not in the evidence")
+            raise InputError("not recorded in the evidence bundle")
         return self.repositories[address]
 
 

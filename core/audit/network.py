@@ -79,7 +79,7 @@ class Network:
         except httpx.InvalidURL:
             from lockwarden.core.sources.offline import OfflineSource
 
-            return OfflineSource(ref, why="its URL cannot be used", hint="correct the URL in the configuration")
+            return OfflineSource(ref, why="invalid mirror URL", hint="correct the URL in the CLI configuration")
         host = host_of(httpx.URL(url))
         return TellsTokens(source, lambda _: self.http.token_hosts(host))
 

@@ -147,7 +147,7 @@ def _platform(word: str) -> Platform:
         return Platform.parse(word)
     except InvalidPlatformError as error:
         raise InvalidPlatformError(
-            error.message, hint=f"{error.hint}; “{EVERY}” is every platform, “{AUTO}” the default"
+            error.message, hint=f"{error.hint}. You can also use `{EVERY}` or `{AUTO}` (the default)"
         ) from error
 
 
@@ -157,13 +157,13 @@ def _host(option: str, text: str, *, example: str) -> str:
     except InvalidAddressError as error:
         raise InputError(
             f"{option}: {error.message}",
-            hint=f"write a host name, such as {example}, {example}:8443 or [::1]:8443",
+            hint=f"use a hostname, such as {example}, {example}:8443 or [::1]:8443",
         ) from error
 
 
 def _base(base: str | None) -> str:
     if base is not None and not base.strip():
-        raise InputError("--base: a revision is needed", hint="such as --base origin/main, or leave it out")
+        raise InputError("--base: the revision is empty", hint="specify a revision, for example `--base origin/main`")
     return base or ""
 
 
@@ -171,7 +171,9 @@ def _jobs(jobs: int | None) -> int:
     if jobs is None:
         return DEFAULT_JOBS
     if not 1 <= jobs <= MOST_JOBS:
-        raise InputError(f"--jobs: {jobs} is not a number from 1 to {MOST_JOBS}", hint=f"the default is {DEFAULT_JOBS}")
+        raise InputError(
+            f"--jobs: expected a number from 1 to {MOST_JOBS}, got {jobs}", hint=f"the default is {DEFAULT_JOBS}"
+        )
     return jobs
 
 
@@ -180,7 +182,7 @@ def _timeout(seconds: int | None) -> float:
         return DEFAULT_TIMEOUT
     if not 1 <= seconds <= MOST_SECONDS:
         raise InputError(
-            f"--timeout: {seconds} is not a number of seconds from 1 to {MOST_SECONDS}",
+            f"--timeout: expected 1 to {MOST_SECONDS} seconds, got {seconds}",
             hint=f"the default is {DEFAULT_TIMEOUT:g}",
         )
     return float(seconds)

@@ -123,7 +123,7 @@ def finder_for(options: AuditOptions, runtime: Runtime) -> StandardsFinder:
 def _notes(configured: Configured, files: AtBase | None) -> Iterator[str]:
     yield from () if files is None else files.changed
     for path in configured.passed_over:
-        yield f"the mirror {path} is not asked: it lies in the working tree, which the change under review can write"
+        yield f"skipped mirror {path}: it is inside the working tree, so the change under review can modify it"
 
 
 def _without_cache_in_reach(runtime: Runtime, directory: str) -> Runtime:
@@ -134,7 +134,7 @@ def _without_cache_in_reach(runtime: Runtime, directory: str) -> Runtime:
     if not untrusted_paths:
         return runtime
     # An attacker who controls the cached metadata and its authentication key can forge any result.
-    note = f"{untrusted_paths[0]} lies in the working tree, so nothing is kept there"
+    note = f"caching is disabled because {untrusted_paths[0]} is inside the working tree"
     return replace(runtime, cache_folder=None, state_folder=None, notes=(*runtime.notes, note))
 
 
@@ -144,8 +144,8 @@ def prepare_cache(runtime: Runtime, options: AuditOptions, warn: Callable[[Diagn
     if cache is not None and options.keep_cache and (reason := _unusable(cache)):
         warn(
             Diagnostic(
-                message=f"the cache {cache} cannot be used: {reason}",
-                hint="it goes on without one; XDG_CACHE_HOME names a folder for it",
+                message=f"continuing without a cache because {cache} is unusable: {reason}",
+                hint="set XDG_CACHE_HOME to a writable directory",
                 severity=Severity.WARNING,
             )
         )
@@ -160,7 +160,7 @@ def _unusable(cache: Path) -> str:
         try:
             make_private(directory)
         except OSError as error:
-            return f"{directory.name}: {error.strerror or 'it cannot be made'}"
+            return f"{directory.name}: {error.strerror or 'cannot create directory'}"
         if not os.access(directory, os.W_OK):
-            return f"{directory.name}: it cannot be written to"
+            return f"{directory.name}: not writable"
     return ""

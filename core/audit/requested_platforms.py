@@ -18,7 +18,7 @@ from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.platforms import Platform, by_popularity
 
 _SILENT: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
-_LATER: Final = "look at what the report says of it, and lock again"
+_LATER: Final = "fix the problem reported for this platform, then run `lockwarden lock` again"
 
 
 def policy_choice(choice: PlatformChoice, standards: Iterable[Standards]) -> PlatformChoice:
@@ -83,5 +83,5 @@ def _hint(platform: Platform, known: frozenset[Platform], meant: str) -> str:
     if platform in known:
         return _LATER
     if meant:
-        return f"there may be no such platform; did you mean {meant}?"
-    return "leave out the platform, or choose a version that has a package for it"
+        return f"did you mean {meant}?"
+    return f"omit {platform}, or choose a provider version that supports it"

@@ -135,7 +135,7 @@ class AuditRunner:
     def _network(self) -> Network:
         if self._asked is None:
             raise NoAnswerError(
-                "the network was not asked, because of --offline", stage=Stage.DISCOVERY, code=ProblemCode.OFFLINE
+                "network access is disabled by `--offline`", stage=Stage.DISCOVERY, code=ProblemCode.OFFLINE
             )
         return self._asked
 

@@ -37,7 +37,7 @@ DEFAULT_JOBS: Final = 8
 """Number of packages downloaded and hashed concurrently."""
 _RELEASES_AT_ONCE: Final = 16
 """Higher than the download limit because metadata requests mostly wait on the network."""
-_CANCELLED: Final = "the audit was cancelled before it was asked"
+_CANCELLED: Final = "not checked because the audit was cancelled"
 
 
 class ReleasePlan(Struct, frozen=True, kw_only=True):
@@ -220,26 +220,22 @@ class _ReleaseAudit(Struct, dict=True):
     @property
     def _why_unasked(self) -> str:
         seconds = f"{self.plan.limits.seconds:g} seconds"
-        return f"the {seconds} for this release had passed before it was asked" if self.out_of_time else _CANCELLED
+        return f"not checked because the audit timed out after {seconds}" if self.out_of_time else _CANCELLED
 
     @property
     def _to_ask(self) -> str:
-        return (
-            Hint("give it more time with --timeout", Action.RAISE_TIMEOUT)
-            if self.out_of_time
-            else "start the audit again"
-        )
+        return Hint("increase `--timeout`", Action.RAISE_TIMEOUT) if self.out_of_time else "run the audit again"
 
     def _timeout_problem(self) -> Problem:
         unopened = [source.ref.id for source in self.sources if source.ref.id not in self.opened]
-        unresponsive = f"; no answer by then: {', '.join(unopened)}" if unopened else ""
+        unresponsive = f" (no response from {', '.join(unopened)})" if unopened else ""
         return Problem(
             code=ProblemCode.AUDIT_OUT_OF_TIME,
             severity=Severity.WARNING,
-            message=f"the audit of {self.release.address} {self.release.version} was ended after"
-            f" {self.plan.limits.seconds:g} seconds, before everything was asked{unresponsive}",
+            message=f"the audit of {self.release.address} {self.release.version} timed out after "
+            f"{self.plan.limits.seconds:g} seconds and is incomplete{unresponsive}",
             hint=Hint(
-                "what is missing stays unchecked; give it more time with --timeout, or look why a source is slow",
+                "increase `--timeout`, or investigate the slow source",
                 Action.RAISE_TIMEOUT_OR_INVESTIGATE,
             ),
         )

@@ -23,8 +23,8 @@ from lockwarden.core.values.mirror_locations import (
 LOCAL_PREFIXES: Final = {"plugin-cache:": SourceKind.PLUGIN_CACHE, "installed:": SourceKind.INSTALLED}
 _INSTALLED: Final = (".terraform", "providers")
 _FORMS: Final = (
-    "write direct, the https:// URL of a network mirror, oci://REGISTRY/{namespace}/{type} for an OCI mirror, or a"
-    " folder: a filesystem mirror as it is, plugin-cache:FOLDER or installed:FOLDER"
+    "use `direct`, a network mirror's https:// URL, `oci://REGISTRY/{namespace}/{type}`, a filesystem "
+    "mirror's directory, `plugin-cache:DIR` or `installed:DIR`"
 )
 
 
@@ -47,7 +47,7 @@ def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[s
     `insecure_hosts` (normalized `host` or `host:port`).
     """
     if not text.strip() or "\0" in text or len(text) > MAX_LENGTH:
-        raise InputError("a source must be given as a text of at most a few thousand characters", hint=_FORMS)
+        raise InputError("invalid source: the value is empty, too long or contains a NUL character", hint=_FORMS)
     if text == DIRECT:
         return SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
     for prefix, kind in LOCAL_PREFIXES.items():
@@ -72,8 +72,8 @@ def _folder(text: str, directory: Path) -> str:
         exists = False
     if not text or not exists:
         looks_like_url = "/" in text and "." in text.split("/", maxsplit=1)[0].strip(".")
-        hint = f"if it is a network mirror, write https://{text}" if looks_like_url else _FORMS
-        raise InputError(f"“{text}” is not a source: there is no such folder", hint=hint)
+        hint = f"for a network mirror, use https://{text}" if looks_like_url else _FORMS
+        raise InputError(f"invalid source “{text}”: no such directory", hint=hint)
     return str(absolute_folder(text, directory))
 
 

@@ -86,7 +86,7 @@ def nearest(word: str, known: Collection[str]) -> str:
     from difflib import get_close_matches
 
     matches = get_close_matches(word, known, n=1, cutoff=0.5)
-    return f"did you mean {matches[0]}?" if matches else f"there are {', '.join(known)}"
+    return f"did you mean {matches[0]}?" if matches else f"expected one of: {', '.join(known)}"
 
 
 def _diagnostic(lines: Mapping[str, int], entry: str, message: str, hint: str) -> Diagnostic:
@@ -106,7 +106,7 @@ class _Reader:
         """Return the valid settings and add any problems to `errors`."""
         document = self._document()
         for name in document.keys() - set(NAMES):
-            self._object(name, "there is no such setting", nearest(name, NAMES))
+            self._object(name, "unknown setting", nearest(name, NAMES))
         keys = self._table(document, "keys")
         return UserSettings(
             path=str(self._path),
@@ -124,7 +124,12 @@ class _Reader:
 
     def _document(self) -> dict[str, Any]:
         if len(self._data) > MAX_BYTES:
-            self.faults.append(Diagnostic(message=f"it has more than {MAX_BYTES} bytes", hint="it needs a few hundred"))
+            self.faults.append(
+                Diagnostic(
+                    message=f"the file is larger than the limit of {MAX_BYTES} bytes",
+                    hint="check that this is a Lockwarden settings file",
+                )
+            )
             return {}
         import tomllib
 
@@ -133,16 +138,16 @@ class _Reader:
             document = tomllib.loads(text)
         except UnicodeDecodeError as error:
             line = self._data.count(b"\n", 0, error.start) + 1
-            self.faults.append(Diagnostic(line=line, message="it is not UTF-8", hint="save it as UTF-8"))
+            self.faults.append(Diagnostic(line=line, message="the file is not valid UTF-8", hint="save it as UTF-8"))
             return {}
         except (tomllib.TOMLDecodeError, RecursionError) as error:
             match = _AT_LINE.search(str(error))
             line = 0 if match is None else int(match[1] or self._data.rstrip().count(b"\n") + 1)
             reason = reveal(_AT_LINE.sub("", str(error)))
-            hint = "“lockwarden settings” prints what it may look like"
+            hint = "run `lockwarden settings` for an example"
             if pasted := _TYPOGRAPHIC.search("".join(text.split("\n")[line - 1 : line])):
                 reason += f" (the line contains a {unicodedata.name(pasted[0]).lower()})"
-            self.faults.append(Diagnostic(line=line, message=f"it is not TOML: {reason}", hint=hint))
+            self.faults.append(Diagnostic(line=line, message=f"invalid TOML: {reason}", hint=hint))
             return {}
         self._lines = entry_lines(text)
         return document
@@ -154,26 +159,30 @@ class _Reader:
         value = document.get(name, "")
         if isinstance(value, str):
             return value.strip()
-        self._object(name, f"it is {_kind(value)} and has to be a text", f'write {name} = "…"')
+        self._object(name, f"expected a string, got {_kind(value)}", f'use `{name} = "…"`')
         return ""
 
     def _texts(self, document: Mapping[str, Any], name: str) -> tuple[str, ...]:
         value = document.get(name, [])
         if isinstance(value, list) and all(isinstance(element, str) for element in value):
             return tuple(value)
-        self._object(name, f"it is {_kind(value)} and has to be a list of texts", f'write {name} = ["…"]')
+        self._object(name, f"expected a list of strings, got {_kind(value)}", f'use `{name} = ["…"]`')
         return ()
 
     def _table(self, document: Mapping[str, Any], name: str) -> dict[str, str]:
         """Read and flatten a table, so that a dotted key such as `review.decide` works with or without quotes."""
         value = document.get(name, {})
         if not isinstance(value, dict):
-            self._object(name, f"it is {_kind(value)} and has to be a table", f"write [{name}] on a line of its own")
+            self._object(name, f"expected a table, got {_kind(value)}", f"put the entries under a `[{name}]` header")
             return {}
         entries = _flat(value)
         for entry, text in entries.items():
             if not isinstance(text, str):
-                self._object(f"{name}.{entry}", f"it is {_kind(text)} and has to be a text", 'write the key: "ctrl+d"')
+                self._object(
+                    f"{name}.{entry}",
+                    f"expected a string, got {_kind(text)}",
+                    'use a quoted key name, such as "ctrl+d"',
+                )
         return {entry: text for entry, text in entries.items() if isinstance(text, str)}
 
     def _word(self, document: Mapping[str, Any], name: str, kind: type[_T]) -> _T | None:
@@ -182,7 +191,7 @@ class _Reader:
             return None
         choices = (AUTO, *(member.value for member in kind if member.value != AUTO))
         if value not in choices:
-            self._object(name, f"there is no “{reveal(value)}”", nearest(value, choices))
+            self._object(name, f"invalid value “{reveal(value)}”", nearest(value, choices))
             return None
         return kind(value)
 
@@ -214,7 +223,7 @@ class _Reader:
         texts = self._texts(document, "columns")
         for text in texts:
             if text not in COLUMNS:
-                self._object("columns", f"there is no column “{reveal(text)}”", nearest(text, COLUMNS))
+                self._object("columns", f"unknown column “{reveal(text)}”", nearest(text, COLUMNS))
         return tuple(column for column in COLUMNS if column in texts)
 
 
@@ -226,8 +235,8 @@ def _flat(table: Mapping[str, Any], before: str = "") -> dict[str, Any]:
 
 
 def _kind(value: object) -> str:
-    kinds = {bool: "true or false", int: "a number", float: "a number", str: "a text", list: "a list", dict: "a table"}
-    return kinds.get(type(value), "a time")
+    kinds = {bool: "a boolean", int: "a number", float: "a number", str: "a string", list: "a list", dict: "a table"}
+    return kinds.get(type(value), "a date or time")
 
 
 def entry_lines(text: str) -> dict[str, int]:

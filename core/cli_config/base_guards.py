@@ -23,7 +23,7 @@ from lockwarden.core.values.hints import Action, Hint
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
 
-_OUTSIDE: Final = Hint("with --base, keep it outside of the working tree", Action.MOVE_FILE_OUTSIDE)
+_OUTSIDE: Final = Hint("move it outside the working tree to use it with `--base`", Action.MOVE_FILE_OUTSIDE)
 _CODE: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
 """Search paths that control which code Python or Dask runs. An empty entry means the current directory."""
 _TRUST: Final = ("SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO", "GIT_SSL_CAPATH", CERTIFICATE, KEY)
@@ -58,8 +58,8 @@ def refuse_user_site(folder: str, directory: str, reach: Reach) -> None:
     """Raise InputError if the user site-packages directory exists and is untrusted."""
     if Path(folder).is_dir() and reach.entered(folder, directory) is not None:
         raise InputError(
-            f"{folder} lies in the working tree, so that Python may have run what the change under review brings",
-            hint="start it with “python -I -m lockwarden.cli”, or have HOME outside of the working tree",
+            f"{folder} is inside the working tree, so Python may have run code from the change under review",
+            hint="run `python -I -m lockwarden.cli`, or set HOME to a directory outside the working tree",
         )
 
 
@@ -71,12 +71,12 @@ def _folders(value: str, name: str) -> Iterator[str]:
 def _refusal(name: str, text: str) -> InputError:
     if name in _CODE:
         return InputError(
-            f"{name} leads into the working tree ({f'“{text}”' if text else 'by an empty entry'}), so that Python may"
-            " have run what the change under review brings",
-            hint=Hint(f"unset {name} for this command, or leave --base out", Action.UNSET_VARIABLE, name=name),
+            f"{name} points into the working tree ({f'“{text}”' if text else 'through an empty entry'}), so Python may"
+            " have run code from the change under review",
+            hint=Hint(f"unset {name} for this command, or omit `--base`", Action.UNSET_VARIABLE, name=name),
         )
     return InputError(
-        f"{name} names {text}, which lies in the working tree, where the change under review can replace it",
+        f"{name} points to {text} inside the working tree, where the change under review can replace it",
         hint=_OUTSIDE,
     )
 
@@ -107,7 +107,7 @@ def refuse_helper(helper: HelperProgram | None, surroundings: Surroundings, reac
     """Raise InputError if the change under review can modify the credentials helper."""
     if helper is not None and _is_in(str(helper.path), surroundings, reach):
         raise InputError(
-            f"the credentials helper {helper.path} lies in the working tree, so it is not run", hint=_OUTSIDE
+            f"refusing to run the credentials helper {helper.path}: it is inside the working tree", hint=_OUTSIDE
         )
 
 
@@ -115,9 +115,9 @@ def refuse_source(location: str, directory: str | Path, reach: Reach) -> None:
     """Raise InputError if the change under review can modify a source directory."""
     if reach.entered(location, directory) is not None:
         raise InputError(
-            f"the source {location} lies in the working tree, so the change under review can bring packages that fit"
-            " its own lock file",
-            hint="name a folder outside of the working tree; without a base it may lie anywhere",
+            f"cannot trust the source {location}: it is inside the working tree, so the change under review "
+            "could supply packages that match its own lock file",
+            hint="when comparing with a base revision, use a directory outside the working tree",
         )
 
 

@@ -32,8 +32,8 @@ from lockwarden.core.values.secret import SHOWN, Secret
 
 _RETRIES: Setting[int] = Setting(1, BY_DEFAULT)
 _SECONDS: Setting[int] = Setting(10, BY_DEFAULT)
-_SENT = ", sent to the host, and to where its service discovery leads and what it names"
-_EMPTY = "an empty token, which is sent and helps nobody"
+_SENT = ", sent to the host and to its service discovery redirects and service URLs"
+_EMPTY = "empty token"
 
 
 class Section(LabelledEnum):
@@ -46,7 +46,7 @@ class Section(LabelledEnum):
     HOSTS = "hosts", "hosts"
     TOKENS = "tokens", "tokens"
     OCI = "OCI credentials", "OCI credentials"
-    IGNORED = "no effect", "no effect"
+    IGNORED = "no effect", "ignored settings"
     PROBLEMS = "problems", "problems"
 
 
@@ -119,13 +119,13 @@ def _files(config: CliConfig) -> Iterator[DescribedLine]:
 
 def _installation(installation: ProviderInstallation) -> Iterator[DescribedLine]:
     for address, override in installation.dev_overrides.items():
-        name, value = "dev_overrides", f"{address} from {override.value}, whatever the lock file says"
+        name, value = "dev_overrides", f"{address} from {override.value}, ignoring the lock file"
         yield DescribedLine(section=Section.INSTALLATION, name=name, value=value, origin=override.origin)
     for number, method in enumerate(installation.methods, start=1):
         value = f"{method_words(method)}, {selection_words(method)}"
         yield DescribedLine(section=Section.INSTALLATION, name=str(number), value=value, origin=method.origin)
     if not installation.methods:
-        value = "no method at all, so that no provider can be installed"
+        value = "no installation methods, so providers cannot be installed"
         yield DescribedLine(section=Section.INSTALLATION, name="none", value=value, origin=installation.origin)
 
 
@@ -155,7 +155,7 @@ def _hosts(config: CliConfig) -> Iterator[DescribedLine]:
         for client in Client:
             if clients_agree and client is not Client.OPENTOFU:
                 continue
-            suffix = "" if clients_agree else f", to {CLIENT_NAMES[client]}"
+            suffix = "" if clients_agree else f" (for {CLIENT_NAMES[client]})"
             for value in _services_words(block.services_to(client)):
                 yield DescribedLine(
                     section=Section.HOSTS, name=_without_user(block.label), value=value + suffix, origin=block.origin
@@ -166,7 +166,7 @@ def _services_words(services: Mapping[str, str | None]) -> Iterator[str]:
     for service, url in services.items():
         yield f"{service} at {_without_user(url)}" if url else f"no {service}"
     if not services:
-        yield "no services at all"
+        yield "no services"
 
 
 def _tokens(facts: ConfigFacts) -> Iterator[DescribedLine]:
@@ -177,22 +177,20 @@ def _tokens(facts: ConfigFacts) -> Iterator[DescribedLine]:
         unused = block.hostname is not None and block.hostname.ascii in facts.variables
         host = "" if block.hostname is None else block.hostname.ascii
         description = _token_words(block.token, host, facts.config)
-        value = "not used, because a variable has a token" if unused else description
+        value = "overridden by a TF_TOKEN_* environment variable" if unused else description
         yield DescribedLine(section=Section.TOKENS, name=_without_user(block.label), value=value, origin=block.origin)
     helper = facts.config.credentials_helper
     if helper is not None:
         count = len(helper.arguments)
         arguments = f" with {count} argument{'s'[: count != 1]} (not shown)" if count else ""
-        program = (
-            f"the program {facts.helper.path}{arguments}" if facts.helper else "no such program, so it is passed over"
-        )
+        program = f"{facts.helper.path}{arguments}" if facts.helper else "skipped because it is not installed"
         value = f"credentials helper “{helper.name}”: {program}{_SENT if facts.helper else ''}"
         yield DescribedLine(section=Section.TOKENS, name="any other host", value=value, origin=helper.origin)
 
 
 def _token_words(token: Secret | None, host: str, config: CliConfig) -> str:
     if token is None:
-        return "no usable token, so that the host is asked without one"
+        return "no usable token, so requests to this host are anonymous"
     return f"{_EMPTY if token.empty else f'token {SHOWN}'}{_sent(host, config)}"
 
 
@@ -205,7 +203,7 @@ def _sent(host: str, config: CliConfig) -> str:
         return _SENT
     service_hosts = {_authority(url) for url in (*block.services.values(), *block.to_terraform.values()) if url}
     others = sorted(service_hosts - {"", host})
-    return f", sent to the host{''.join(f' and to {other}' for other in others)}, as its host block says"
+    return f", sent to the host{''.join(f' and to {other}' for other in others)}, according to its `host` block"
 
 
 def _authority(url: str) -> str:
@@ -225,7 +223,7 @@ def _oci(facts: ConfigFacts) -> Iterator[DescribedLine]:
         value = f"Docker credential helper “{defaults.docker_credentials_helper}”"
         yield DescribedLine(section=Section.OCI, name="any registry", value=value, origin=defaults.origin)
     if defaults is not None and not defaults.discover_ambient_credentials:
-        value = "not looked for"
+        value = "credential discovery is disabled"
         yield DescribedLine(section=Section.OCI, name="container tools", value=value, origin=defaults.origin)
     for file in facts.containers.files:
         origin = Origin.of_file(file.path)
@@ -240,7 +238,9 @@ def _oci(facts: ConfigFacts) -> Iterator[DescribedLine]:
             yield DescribedLine(section=Section.OCI, name="any registry", value=value, origin=origin)
     if failure := facts.containers.warning or facts.containers.error:
         consequence = (
-            "so that none of these files counts" if facts.containers.warning else "so that no registry is asked"
+            "so all discovered credential files are ignored"
+            if facts.containers.warning
+            else "so OCI registries cannot be queried"
         )
         yield DescribedLine(section=Section.OCI, name="container tools", value=f"{failure}, {consequence}")
 

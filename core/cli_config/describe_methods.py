@@ -21,7 +21,7 @@ def method_words(method: Method) -> str:
         case FilesystemMirror():
             return f"filesystem mirror {method.path}"
         case NetworkMirror():
-            trusted = ", all of whose hashes are trusted" if method.trust_all_hashes else ""
+            trusted = " (all hashes trusted)" if method.trust_all_hashes else ""
             return f"network mirror {method.shown}{trusted}"
         case OciMirror():
             return f"OCI mirror {method.template.text.removesuffix(':')}"
@@ -32,10 +32,10 @@ def method_words(method: Method) -> str:
 def selection_words(method: Method) -> str:
     """Describe which providers a method applies to."""
     included = _listed(method.include) or "all providers"
-    excluded = f" but not {_listed(method.exclude)}" if method.exclude else ""
+    excluded = f" except {_listed(method.exclude)}" if method.exclude else ""
     fallback = ""
     if isinstance(method, Direct) and method.unless_in:
-        fallback = " that are in none of the folders above"
+        fallback = " not found in the directories above"
     return f"for {included}{excluded}{fallback}"
 
 

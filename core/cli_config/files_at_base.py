@@ -68,7 +68,7 @@ class AtBase(Struct, frozen=True, kw_only=True):
                 self._not_at_base(path, repository, location)
             raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(path))
         if working_copy is None or with_line_feeds(working_copy) != with_line_feeds(data[: MAX_BYTES + 1]):
-            self._say(f"{path} counts as it is at {self.base}, not as it is in the working tree")
+            self._say(f"using {path} from {self.base}, ignoring changes in the working tree")
         return data
 
     def names(self, folder: Path) -> list[str]:
@@ -105,15 +105,15 @@ class AtBase(Struct, frozen=True, kw_only=True):
             return
         if not committed:
             raise GitError(
-                f"{reveal(str(path))} lies in the working tree, but in no commit, so nobody knows whether the change"
-                " under review made it",
+                f"cannot trust {reveal(str(path))}: it is an uncommitted file in the working tree, so the "
+                "change under review may have created it",
                 code="configuration-in-reach",
                 hint=Hint(
-                    "with --base, keep what configures the check outside of the working tree",
+                    "move the CLI configuration outside the working tree to use it with `--base`",
                     Action.MOVE_CONFIG_OUTSIDE,
                 ),
             )
-        self._say(f"{path} does not count: it is not there at {self.base}, so the change under review brings it")
+        self._say(f"ignoring {path} because it does not exist in the base revision {self.base}")
 
     def _say(self, words: str) -> None:
         if words not in self.changed:

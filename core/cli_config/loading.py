@@ -34,7 +34,7 @@ from lockwarden.core.values.severity import Severity
 MAX_FILES: Final = 1_000
 """Limit on the number of files in the configuration directory."""
 
-_ACCESS: Final = "check that you may read it"
+_ACCESS: Final = "check the read permissions"
 _BOTH: Final = (Client.OPENTOFU, Client.TERRAFORM)
 
 
@@ -77,10 +77,14 @@ class _Loader:
             data = self._files.read(path)
         except (FileNotFoundError, NotADirectoryError):
             if main.variable:
-                self._warn(path, f"it does not exist, although {main.variable} names it; the clients go on without it")
+                self._warn(
+                    path, f"the file set in {main.variable} does not exist. Terraform and OpenTofu continue without it"
+                )
             return None
         except (OSError, ValueError) as error:
-            self._warn(path, f"it cannot be opened{_because(error)}; the clients go on without it", hint=_ACCESS)
+            self._warn(
+                path, f"cannot open the file{_because(error)}. Terraform and OpenTofu continue without it", hint=_ACCESS
+            )
             return None
         except SyntaxProblem as problem:
             self._refuse(path, problem)
@@ -94,10 +98,10 @@ class _Loader:
         except (FileNotFoundError, NotADirectoryError):
             return []
         except OSError as error:
-            self._refuse(folder, SyntaxProblem(0, f"the folder cannot be read{_because(error)}", hint=_ACCESS))
+            self._refuse(folder, SyntaxProblem(0, f"cannot read the directory{_because(error)}", hint=_ACCESS))
             return []
         if len(names) > MAX_FILES:
-            self._refuse(folder, SyntaxProblem(0, f"it holds more than {MAX_FILES} configuration files"))
+            self._refuse(folder, SyntaxProblem(0, f"the directory contains more than {MAX_FILES} configuration files"))
             return []
         results = (self._read(folder / name) for name in names)
         return [settings for settings in results if settings is not None]
@@ -108,7 +112,7 @@ class _Loader:
         except OSError as error:
             if isinstance(error, FileNotFoundError) and self._files.revision(path):
                 return None  # The file exists only in the working tree, not in the base revision.
-            self._refuse(path, SyntaxProblem(0, f"it cannot be read{_because(error)}", hint=_ACCESS))
+            self._refuse(path, SyntaxProblem(0, f"cannot read the file{_because(error)}", hint=_ACCESS))
         except SyntaxProblem as problem:
             self._refuse(path, problem)
         else:
@@ -143,7 +147,7 @@ class _Loader:
 
 
 def _because(error: Exception) -> str:
-    reason = error.strerror if isinstance(error, OSError) else "it is no path"
+    reason = error.strerror if isinstance(error, OSError) else "invalid path"
     return f": {reason}" if reason else ""
 
 
@@ -164,22 +168,22 @@ def _about_folders(config: CliConfig, surroundings: Surroundings) -> Iterator[Di
         if isinstance(method, FilesystemMirror) and (reason := _no_mirror(str(surroundings.absolute(method.path)))):
             yield Diagnostic(
                 severity=Severity.WARNING,
-                summary="Filesystem mirror that is not there",
-                message=f"there is no folder {method.path}{reason}",
+                summary="Filesystem mirror not found",
+                message=f"{method.path} {reason}",
                 origin=method.origin,
-                hint="write the whole path: the clients replace neither ~ nor a variable such as $HOME in it"
+                hint="use an absolute path. Terraform and OpenTofu do not expand `~` or `$HOME` in mirror paths"
                 if method.path.startswith("~") or "$" in method.path
-                else "make the folder, or remove the method",
+                else "create the directory, or remove the `filesystem_mirror` block",
             )
 
 
 def _no_mirror(path: str) -> str:
     """Explain why the path is not a usable mirror. Return an empty string if it may be a directory."""
     if _is_there(path):
-        return ", but a file, so the clients find nothing in it" if os.path.isfile(path) else ""  # noqa: PTH113
+        return "is a file, so `init` will find no providers there" if os.path.isfile(path) else ""  # noqa: PTH113
     if os.path.lexists(path):
-        return ", but a link that leads to none, so the clients find nothing in it"
-    return ", so the clients fail for every provider of this method"
+        return "is a broken symlink, so `init` will find no providers there"
+    return "does not exist, so `init` will fail for every provider that uses this mirror"
 
 
 def _is_there(path: str) -> bool:
@@ -200,10 +204,10 @@ def _cache_problem(cache: Setting[str]) -> Diagnostic | None:
         return Diagnostic(
             severity=Severity.ERROR,
             summary="The specified plugin cache dir cannot be opened",
-            message=f"the plugin cache {cache.value} cannot be opened{_because(error)}",
+            message=f"cannot open the plugin cache {cache.value}{_because(error)}",
             origin=cache.origin,
-            hint="make the folder; ~ is not expanded, $HOME is"
+            hint="create the directory. This setting expands `$HOME`, but not `~`"
             if from_file
-            else "make the folder; nothing is expanded",
+            else "create the directory. This variable does not expand `~` or `$HOME`",
         )
     return None

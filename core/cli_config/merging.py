@@ -1,13 +1,13 @@
-"""Puts the settings of all files and of the environment together; which one wins is not the same for all of them.
+"""Merge settings from configuration files and the environment.
 
-| setting | which wins |
+| Setting | Precedence |
 | --- | --- |
-| `plugin_cache_dir` | the variable, the main file, the first file of the folder that sets it |
+| `plugin_cache_dir` | the variable, the main file, the first file in the directory that sets it |
 | `plugin_cache_may_break_dependency_lock_file` | true, wherever it is set |
-| `host`, `credentials`, `credentials_helper` | for each label the last file, the main file being the first |
-| `registry_protocols` | each variable, then the main file; files of the folder have no effect |
+| `host`, `credentials`, `credentials_helper` | the last file for each label (the main file is read first) |
+| `registry_protocols` | each variable, then the main file; files in the directory are ignored |
 | `provider_installation`, `oci_default_credentials` | the first one; a second one is an error |
-| `oci_credentials` | all; of two with one label the first one, and that is an error |
+| `oci_credentials` | the first block for each label; a duplicate is an error |
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ def merge(
     oci = _flat(files, lambda file: file.oci_credentials)
     problems += _ambiguous(hosts)
     problems += _ambiguous(credentials)
-    problems += _too_many(helpers, "credentials_helper", "the clients use any of them")
+    problems += _too_many(helpers, "credentials_helper", "Terraform and OpenTofu may use either")
     problems += _too_many(installations, installation.NAME, "the first one is used")
     problems += _too_many(defaults, oci_blocks.DEFAULTS, "the first one is used")
     problems += _repeated(oci)
@@ -145,7 +145,7 @@ def _ignored_protocols(folder: Iterable[FileSettings]) -> Iterable[IgnoredSettin
                     kind=IgnoredKind.ARGUMENT,
                     name=f"registry_protocols.{name}",
                     origin=setting.origin,
-                    reason="it has an effect in the main file only",
+                    reason="only applies in the main CLI configuration file",
                 )
 
 
@@ -156,7 +156,7 @@ def _ignored_variables(environ: Mapping[str, str]) -> Iterable[IgnoredSetting]:
                 kind=IgnoredKind.VARIABLE,
                 name=name,
                 origin=Origin.of_variable(name),
-                reason="its name stands for no host",
+                reason="the variable name does not contain a valid hostname",
             )
 
 
@@ -168,10 +168,11 @@ def _ambiguous(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
         if other is not block:
             yield Diagnostic(
                 severity=Severity.WARNING,
-                summary="Two spellings of one host",
-                message=f"“{block.label}” is the host of “{other.label}” at {other.origin}, and the clients use any",
+                summary="Duplicate host",
+                message=f"“{block.label}” is the same host as “{other.label}” at {other.origin}. Terraform and "
+                "OpenTofu may use either block",
                 origin=block.origin,
-                hint="remove one of the two",
+                hint="remove one of the blocks",
             )
 
 
@@ -179,7 +180,7 @@ def _too_many(blocks: Sequence[_HasOrigin], name: str, consequence: str) -> Iter
     for block in blocks[1:]:
         yield _error(
             f"No more than one {name} block may be specified",
-            f"{blocks[0].origin} has a block of this kind already; {consequence}",
+            f"this block is already defined at {blocks[0].origin}; {consequence}",
             block.origin,
         )
 
@@ -191,7 +192,7 @@ def _repeated(blocks: Sequence[OciCredentials]) -> Iterable[Diagnostic]:
         if other is not block:
             yield _error(
                 "Duplicate oci_credentials block",
-                f"there is an oci_credentials block for “{block.label}” at {other.origin} already, which is used",
+                f"ignored because credentials for “{block.label}” are already defined at {other.origin}",
                 block.origin,
             )
 

@@ -39,7 +39,9 @@ def open_clone(folder: Path, environ: Mapping[str, str], *, limits: GitLimits | 
     display_path = reveal(str(folder))
     if not looks_bare(folder):
         raise GitError(
-            f"{display_path} is no git repository", code="not-a-repository", hint="clone it there, or name another"
+            f"{display_path} is not a Git repository",
+            code="not-a-repository",
+            hint="check the path, or clone the repository there",
         )
     git = Git.at(folder, environ, limits, bare=True)
     operation = "open the repository"
@@ -49,8 +51,8 @@ def open_clone(folder: Path, environ: Mapping[str, str], *, limits: GitLimits | 
     is_bare, _, git_dir = result.printed.removesuffix(b"\n").partition(b"\n")
     if is_bare != b"true" or os.path.realpath(git_dir) != os.fsencode(folder):
         raise GitError(
-            f"{display_path} looks like a bare repository, but git takes it for another",
+            f"{display_path} looks like a bare repository, but Git does not recognize it as one",
             code="not-a-repository",
-            hint="see core.bare and core.worktree in its configuration",
+            hint="check `core.bare` and `core.worktree` in its Git configuration",
         )
     return git

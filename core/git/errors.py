@@ -28,30 +28,30 @@ def refusal(answer: GitOutput, *, doing: str, folder: Path) -> GitError:
     display_path = reveal(str(folder))
     if any(marker in stderr for marker in _UNTRUSTED):
         return GitError(
-            f"git does not trust the repository {display_path}, because it belongs to another user",
+            f"git does not trust the repository {display_path} because another user owns it",
             code="untrusted-repository",
-            hint="when you know who made it, allow it with: "
-            f"git config --global --add safe.directory {reveal(shlex.quote(str(folder)))}",
+            hint="if you trust the owner, run `git config --global --add safe.directory "
+            f"{reveal(shlex.quote(str(folder)))}`",
         )
     if _NO_REPOSITORY in stderr:
         return GitError(
-            f"{display_path} has a .git, but git does not take it for a repository",
+            f"{display_path} contains .git but is not a valid Git repository",
             code="not-a-repository",
-            hint="see what git status says there; the repository may be damaged or half copied",
+            hint="run `git status` there to check for a corrupt or incomplete repository",
         )
     if _BAD_SETTING in stderr:
         return GitError(
             f"git could not {doing} in {display_path}: {words_of(answer)}",
             code="bad-configuration",
-            hint="mend that line; when it is right again this tells it: "
-            f"git -C {reveal(shlex.quote(str(folder)))} config --list",
+            hint=f"fix the Git configuration, then check it with `git -C {reveal(shlex.quote(str(folder)))} "
+            "config --list`",
         )
     if any(marker in stderr for marker in _NOT_FETCHED):
         return missing(doing)
     return GitError(
         f"git could not {doing} in {display_path}: {words_of(answer)}",
         code="damaged",
-        hint="git fsck tells whether the repository is damaged",
+        hint="run `git fsck` to check the repository for corruption",
     )
 
 
@@ -63,9 +63,9 @@ def is_refused(answer: GitOutput) -> bool:
 def missing(doing: str) -> GitError:
     """Build the error for an object that the clone lacks. Lockwarden never fetches objects."""
     return GitError(
-        f"git could not {doing}: this clone does not hold the objects that it takes",
+        f"git could not {doing}: required objects are missing from this clone",
         code="missing-object",
-        hint="in a partial clone, git fetch --refetch --no-filter gets them; otherwise git fsck tells what is lost",
+        hint="in a partial clone, run `git fetch --refetch --no-filter`. Otherwise, run `git fsck`",
     )
 
 
@@ -74,4 +74,4 @@ def words_of(answer: GitOutput) -> str:
     lines = [line for line in answer.complaint.splitlines() if line.strip()]
     error_line = next((line for line in lines if _PREFIX.match(line)), lines[-1] if lines else "")
     message = reveal(_SECRETS.sub(r"\1", _PREFIX.sub("", error_line)))[:MAX_WORDS]
-    return message or f"it ended with exit code {answer.exit_code} and no word"
+    return message or f"exit code {answer.exit_code} with no error message"

@@ -17,11 +17,11 @@ from lockwarden.core.values.printable import reveal
 _NAMES: Final = ("GIT_AUTHOR_NAME", "GIT_AUTHOR_EMAIL")
 _IDENTITY: Final = re.compile(r"(.+ <[^<>]+>) \d+ [+-]\d+\n?")
 _MAX_LENGTH: Final = 300
-_DOING: Final = "tell who you are"
+_DOING: Final = "read the author identity"
 
 
-_WHICH_KEY: Final = "tell which key you sign with"
-_HINT: Final = "name the file of an SSH key: --key ~/.ssh/id_ed25519"
+_WHICH_KEY: Final = "read the signing key configuration"
+_HINT: Final = "specify an SSH key, for example `--key ~/.ssh/id_ed25519`"
 
 
 def identity(folder: Path, environ: Mapping[str, str]) -> str:
@@ -48,9 +48,9 @@ def ssh_signing_key(folder: Path, environ: Mapping[str, str]) -> str:
     key_format = _setting(git, "gpg.format")
     key = _setting(git, "user.signingkey", "--type=path")
     if not key:
-        raise InputError("neither --key nor git's user.signingkey names a key to sign with", hint=_HINT)
+        raise InputError("no signing key: neither `--key` nor Git's `user.signingkey` is set", hint=_HINT)
     if key_format != "ssh":
-        raise InputError("git's user.signingkey is no SSH key: its gpg.format is not “ssh”", hint=_HINT)
+        raise InputError("cannot use Git's `user.signingkey` because `gpg.format` is not `ssh`", hint=_HINT)
     if key.startswith(("key::", "ssh-", "ecdsa-", "sk-")):
         return key
     return os.path.join(folder, key)  # noqa: PTH118 - an absolute path is preserved

@@ -40,7 +40,7 @@ class Listed(Struct, frozen=True, kw_only=True):
 
 def tracked(git: Git, wanted: Callable[[bytes], bool]) -> tuple[Listed, ...]:
     """List the index's files that match `include`, plus all symlinks and submodules. Raises GitError."""
-    stdout = git.tell("ls-files", "-z", "--stage", "-t", doing="list the files that are tracked")
+    stdout = git.tell("ls-files", "-z", "--stage", "-t", doing="list the tracked files")
     return tuple(_listed(stdout, wanted))
 
 
@@ -77,7 +77,7 @@ def unmerged(git: Git, places: Collection[bytes]) -> Mapping[int, bytes]:
 
     Symlink and submodule stages are omitted. The result is empty if no path is unmerged.
     """
-    operation = "list what is not merged"
+    operation = "list the unmerged files"
     stages_by_path: dict[bytes, dict[int, str]] = {}
     for line in git.tell("ls-files", "--unmerged", "-z", doing=operation).split(b"\0"):
         match = _UNMERGED.fullmatch(line)

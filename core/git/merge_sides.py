@@ -26,20 +26,18 @@ def sides(git: Git) -> tuple[Side, ...]:
 
     In a rebase, the user's own replayed commit is the incoming side. Raises GitError.
     """
-    operation = "tell whether a merge is in progress"
+    operation = "check for a merge in progress"
     git_dir = Path(os.fsdecode(git.tell("rev-parse", "--absolute-git-dir", doing=operation).removesuffix(b"\n")))
     if merged := _merge_heads(git_dir):
         return _both(git, merged, "being merged")
     if any((git_dir / name).is_dir() for name in _REBASE_FOLDERS):
-        return _both(
-            git, _own("REBASE_HEAD", git), "being applied again by the rebase", here="what the rebase made so far"
-        )
-    return _both(git, _own("CHERRY_PICK_HEAD", git), "being picked")
+        return _both(git, _own("REBASE_HEAD", git), "being rebased", here="the rebase target")
+    return _both(git, _own("CHERRY_PICK_HEAD", git), "being cherry-picked")
 
 
 def _own(name: str, git: Git) -> list[str]:
     """Return `[name]` if it is a pseudoref, rather than a branch or tag with that name."""
-    result = git.ask("rev-parse", "--symbolic-full-name", "--verify", "--quiet", name, doing="find what comes in")
+    result = git.ask("rev-parse", "--symbolic-full-name", "--verify", "--quiet", name, doing="find the incoming commit")
     return [name] if result.exit_code == 0 and result.printed.strip() == name.encode() else []
 
 
@@ -67,7 +65,7 @@ def _name_of(git: Git, revision: Revision) -> str:
         "--format=%(refname:short)",
         "refs/heads",
         "refs/remotes",
-        doing="name a side of the merge",
+        doing="find the name of the incoming branch",
     )
     return os.fsdecode(stdout).removesuffix("\n") or revision.short
 

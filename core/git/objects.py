@@ -20,7 +20,7 @@ from lockwarden.core.values.errors import GitError
 OBJECT_ID: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
 """A SHA-1 or SHA-256 object ID."""
 _SHA1_DIGITS: Final = 40
-_DAMAGED: Final = "git fsck tells what else is damaged; a fresh clone has the object again"
+_DAMAGED: Final = "run `git fsck`, or clone the repository again"
 _TREE_ENTRY: Final = re.compile(rb"([0-7]{5,6}) ([^\0]+)\0")
 _REGULAR: Final = frozenset((0o100644, 0o100755, 0o100664))
 _SYMLINK: Final = 0o120000
@@ -83,9 +83,9 @@ def read_object(git: Git, id_: str, kind: str, *, limit: int, doing: str) -> byt
 
 def too_large(doing: str, limit: int) -> GitError:
     return GitError(
-        f"git could not {doing}: it is larger than the limit of {limit} bytes",
+        f"git could not {doing}: the object is larger than the limit of {limit} bytes",
         code="too-large",
-        hint="a lock file rarely has more than a few hundred kilobytes; see what was committed there",
+        hint="inspect the committed file. Lock files rarely exceed a few hundred kilobytes",
     )
 
 
@@ -139,4 +139,4 @@ def kind_of(mode: int) -> ObjectKind | None:
 
 
 def _damaged(doing: str) -> GitError:
-    return GitError(f"git could not {doing}: an object is damaged", code="damaged", hint=_DAMAGED)
+    return GitError(f"git could not {doing}: an object is corrupt", code="damaged", hint=_DAMAGED)

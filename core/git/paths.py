@@ -20,7 +20,7 @@ def entry_of(path: Path) -> Path:
     """Return the absolute path, resolving symlinks except in the last component. Raises GitError if invalid."""
     if "\0" in str(path):
         raise GitError(
-            f"{reveal(str(path))} is not a path", code="outside", hint="name a lock file or the folder that holds it"
+            f"invalid path: {reveal(str(path))}", code="outside", hint="specify a lock file or its directory"
         )
     return _real(path) if path.name in {"", ".."} else _real(path.parent) / path.name
 
@@ -34,7 +34,7 @@ def places_of(path: Path, root: Path) -> tuple[bytes, ...]:
         raise GitError(
             f"{reveal(str(path))} is not a file in the repository {reveal(str(root))}",
             code="outside",
-            hint="name a file inside the working tree",
+            hint="specify a file inside the working tree",
         )
     return paths
 

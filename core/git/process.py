@@ -13,7 +13,7 @@ from lockwarden.core.system.persistent_process import KeptProgram
 from lockwarden.core.system.processes import Bounds, NotStartedError, ProgramStoppedError, Stop
 from lockwarden.core.values.errors import GitError, ToolError
 
-INSTALL_HINT: Final = "install git 2.30 or newer, and see that `git` is on the PATH"
+INSTALL_HINT: Final = "install Git 2.30 or newer and add it to PATH"
 _COMPLAINT: Final = 16 * 1024
 """Further error output is read and discarded."""
 
@@ -64,18 +64,18 @@ def complaint_of(said: bytes) -> str:
 
 
 def _not_started(error: NotStartedError, doing: str) -> ToolError:
-    return ToolError(f"git cannot be started to {doing}: {error}", hint=INSTALL_HINT)
+    return ToolError(f"cannot start git to {doing}: {error}", hint=INSTALL_HINT)
 
 
 def stopped(stop: Stop, bounds: Bounds, doing: str) -> GitError:
     if stop is Stop.SIZE:
         return GitError(
-            f"git could not {doing}: the answer is longer than the limit of {bounds.output_bytes} bytes",
+            f"git could not {doing}: the output exceeds the limit of {bounds.output_bytes} bytes",
             code="too-large",
-            hint="look at the repository with git itself: it holds far more than is usual",
+            hint="check the repository for unusually large files or directories",
         )
     return GitError(
-        f"git could not {doing} within {bounds.seconds:g} seconds and was ended",
+        f"git could not {doing}: timed out after {bounds.seconds:g} seconds",
         code="timeout",
-        hint="try the same with git itself; the repository or its disk may be damaged or very slow",
+        hint="check for a slow disk, or run `git fsck` to check for corruption",
     )

@@ -72,16 +72,16 @@ def full_name(git: Git, name: str, id_: str) -> str:
 def beginning_with(git: Git, digits: str) -> UnknownRevisionError:
     """Build the error for an ambiguous ID prefix, listing the matching commits. Raises GitError."""
     match = _DIGITS.match(digits)
-    candidates = () if match is None else tuple(_objects(git, match[1], f"tell what {reveal(digits)} stands for"))
+    candidates = () if match is None else tuple(_objects(git, match[1], f"resolve {reveal(digits)}"))
     if candidates:
         return _several(digits, candidates)
     return UnknownRevisionError(
-        f"several objects begin with {reveal(digits)}", code="ambiguous-revision", hint="write more of its digits"
+        f"the short object ID {reveal(digits)} is ambiguous", code="ambiguous-revision", hint="use a longer commit ID"
     )
 
 
 def _meanings(git: Git, name: str) -> Iterator[NamedCommit]:
-    operation = f"tell what {reveal(name)} stands for"
+    operation = f"resolve {reveal(name)}"
     if _OWN.fullmatch(name) and _is_note(git, name, operation):
         yield from _meaning(git, name, operation)
     refs = [pattern.format(name) for pattern in _PLACES]
@@ -134,7 +134,7 @@ def _is_expected(git: Git, name: str, meanings: Sequence[NamedCommit]) -> bool:
         return name in full_names
     if slash and first in _KINDS:
         return f"{_REFS}{name}" in full_names
-    operation = f"tell what {reveal(name)} stands for"
+    operation = f"resolve {reveal(name)}"
     if slash and (first == "origin" or any(_existing(git, [f"refs/remotes/{first}/"], operation))):
         return f"refs/remotes/{name}" in full_names
     if full_names == {f"refs/tags/{name}"}:
@@ -155,14 +155,14 @@ def _of_head(git: Git, rest: str) -> str:
     ref = _symbolic(git, "HEAD")  # Empty if another ref is also named HEAD.
     if ref == "HEAD" or (ref.startswith("refs/heads/") and ref != "refs/heads/HEAD"):
         return f"{ref}{rest}"
-    operation = "tell the current branch"
+    operation = "determine the current branch"
     result = git.ask("symbolic-ref", "--quiet", "HEAD", doing=operation)
     branch = os.fsdecode(result.printed).removesuffix("\n") if result.exit_code == 0 else ""
     if branch and git.ask("show-ref", "--verify", "--quiet", branch, doing=operation).exit_code != 0:
         raise UnknownRevisionError(
-            f"HEAD leads to {reveal(branch)}, which is not there",
+            f"HEAD points to {reveal(branch)}, which does not exist",
             code="unknown-revision",
-            hint="check out a branch that is there; in a bare clone: git symbolic-ref HEAD refs/heads/main",
+            hint="check out an existing branch. In a bare clone, run `git symbolic-ref HEAD refs/heads/main`",
         )
     return f"{branch or 'HEAD'}{rest}"
 
@@ -170,7 +170,7 @@ def _of_head(git: Git, rest: str) -> str:
 def _symbolic(git: Git, name: str) -> str:
     """Return the full ref for a name such as `@{upstream}`, or an empty string."""
     command = ("rev-parse", "--symbolic-full-name", "--verify", "--quiet", "--end-of-options", name)
-    result = git.ask(*command, doing=f"tell what {reveal(name)} stands for")
+    result = git.ask(*command, doing=f"resolve {reveal(name)}")
     lines = [line for line in os.fsdecode(result.printed).splitlines() if line != "--end-of-options"]
     return lines[0] if result.exit_code == 0 and len(lines) == 1 else ""
 
@@ -181,7 +181,7 @@ def _listed(meanings: Sequence[NamedCommit]) -> str:
         if commit.is_id
         else f"{reveal(commit.full)} ({commit.commit[:12]})"
         if OBJECT_ID.fullmatch(commit.commit)
-        else f"{reveal(commit.full)} (no commit)"
+        else f"{reveal(commit.full)} (not a commit)"
         for commit in meanings
     )
 
@@ -194,23 +194,23 @@ def _likeliest(meanings: Sequence[NamedCommit]) -> str:
 
 def _several(name: str, meanings: Sequence[NamedCommit]) -> UnknownRevisionError:
     return UnknownRevisionError(
-        f"“{reveal(name)}” stands for several commits: {_listed(meanings)}",
+        f"the revision “{reveal(name)}” is ambiguous. It matches {_listed(meanings)}",
         code="ambiguous-revision",
-        hint=f"write the full name of the one that is meant, such as {_likeliest(meanings)}",
+        hint=f"use the full name, such as {_likeliest(meanings)}",
     )
 
 
 def _another(name: str, meanings: Sequence[NamedCommit]) -> UnknownRevisionError:
     return UnknownRevisionError(
-        f"“{reveal(name)}” is not what it looks like; all that is called so is {_listed(meanings)}",
+        f"the revision “{reveal(name)}” resolves to an unexpected ref: {_listed(meanings)}",
         code="ambiguous-revision",
-        hint=f"fetch the branch that is meant and write its full name, or write {reveal(meanings[0].full)}",
+        hint=f"fetch the intended branch and use its full name, or specify {reveal(meanings[0].full)} explicitly",
     )
 
 
 def _any_commit(name: str) -> UnknownRevisionError:
     return UnknownRevisionError(
-        f"“{reveal(name)}” stands for any commit with such a message, which whoever makes one can choose",
+        f"the revision “{reveal(name)}” is unsafe because it searches commit messages, which any committer controls",
         code="ambiguous-revision",
-        hint="write the full name of a branch, such as refs/remotes/origin/main, or a whole commit id",
+        hint="use a full ref name, such as refs/remotes/origin/main, or a full commit ID",
     )

@@ -57,17 +57,17 @@ def open_repository(folder: Path, environ: Mapping[str, str], *, limits: GitLimi
     display_path = reveal(str(git.folder))
     if is_bare == b"true":
         raise GitError(
-            f"the repository in {display_path} is bare, so it has no working tree that a file could lie in",
+            f"the repository in {display_path} is bare and has no working tree",
             code="bare-repository",
-            hint="use one of its working trees; git worktree list shows them",
+            hint="use one of the working trees listed by `git worktree list`",
         )
     if result.exit_code != 0:
         raise refusal(result, doing=operation, folder=git.folder)
     if os.path.realpath(toplevel) != os.fsencode(git.folder):
         raise GitError(
-            f"{display_path} has a .git, but git takes {reveal(os.fsdecode(toplevel))} for the working tree",
+            f"{display_path} contains .git, but Git reports the working tree as {reveal(os.fsdecode(toplevel))}",
             code="not-a-repository",
-            hint="see core.worktree in its configuration, and whether that .git is a whole repository",
+            hint="check `core.worktree`, and that .git is a complete repository",
         )
     return Repository(root=git.folder, git=git)
 
@@ -208,7 +208,7 @@ class Repository(Struct, frozen=True, kw_only=True):
         if not by_git_path:
             return frozenset()
         command = ("--no-literal-pathspecs", "check-ignore", "-z", "--stdin")
-        operation = "tell which files are ignored"
+        operation = "check for ignored files"
         result = self.git.ask(*command, doing=operation, given=b"\0".join([*by_git_path, b""]))
         if result.exit_code not in _IGNORE_CODES:
             raise refusal(result, doing=operation, folder=self.git.folder)

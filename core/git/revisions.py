@@ -46,9 +46,9 @@ def commit_at(git: Git, name: str) -> Commit:
     display_name = reveal(name[:_MAX_NAME])
     if not name or len(name) > _MAX_NAME or name.startswith("-") or _CONTROL.search(name):
         raise UnknownRevisionError(
-            f"“{display_name}” is not a revision",
+            f"invalid revision “{display_name}”",
             code="bad-revision",
-            hint="name a branch, a tag or a commit, such as HEAD~1",
+            hint="specify a branch, tag or commit, such as HEAD~1",
         )
     operation = f"find the revision {display_name}"
     id_ = _known_object(git, name, doing=operation) or _told_by_rev_parse(git, name, doing=operation)
@@ -89,7 +89,7 @@ def left_at(git: Git, revision: Commit) -> Commit:
 
     Falls back to `revision` for unrelated histories and clones that are too shallow.
     """
-    operation = f"find where this branch left {reveal(revision.name)}"
+    operation = f"find the merge base with {reveal(revision.name)}"
     if commit_of(git, "HEAD", doing=operation) == revision.id:
         return revision
     result = git.ask("merge-base", revision.id, "HEAD", doing=operation)
@@ -114,7 +114,7 @@ def ever_changing(git: Git, start: str, paths: Sequence[bytes], *, limit: int) -
 
 
 def is_shallow(git: Git) -> bool:
-    operation = "tell whether the clone is shallow"
+    operation = "check whether the clone is shallow"
     return git.tell("rev-parse", "--is-shallow-repository", doing=operation).strip() == b"true"
 
 
@@ -128,7 +128,7 @@ def changing_any(git: Git, start: str, name: bytes, *, limit: int) -> list[Revis
 
 def current_branch(git: Git) -> str | None:
     """Return the current branch, which may be unborn, or None if HEAD is detached. Raises GitError."""
-    result = git.ask("symbolic-ref", "--quiet", "--short", "HEAD", doing="tell the current branch")
+    result = git.ask("symbolic-ref", "--quiet", "--short", "HEAD", doing="determine the current branch")
     return os.fsdecode(result.printed).removesuffix("\n") if result.exit_code == 0 else None
 
 
@@ -176,9 +176,9 @@ def _no_commit(git: Git, name: str, id_: str, answer: GitOutput) -> GitError:
     if header[0] == "commit":
         return refusal(answer, doing=operation, folder=git.folder)
     return UnknownRevisionError(
-        f"the revision {reveal(name)} is a {header[0]} from which no commit can be had here",
+        f"the revision {reveal(name)} is a {header[0]} that does not resolve to a commit",
         code="not-a-commit",
-        hint="name a branch, a tag or a commit",
+        hint="specify a branch, tag or commit",
     )
 
 
@@ -195,14 +195,14 @@ def _unknown(git: Git, name: str) -> UnknownRevisionError:
         fetch = "git fetch --deepen=50" if shallow else ""
     if shallow:
         return UnknownRevisionError(
-            f"the revision {reveal(name)} is not in this shallow clone, which holds only the newest commits",
+            f"the revision {reveal(name)} is not in this shallow clone",
             code="unknown-revision",
-            hint=f"fetch it first: {fetch}; or clone without a depth",
+            hint=f"run `{fetch}`, or use a full clone",
         )
     return UnknownRevisionError(
-        f"there is no revision {reveal(name)} in this repository",
+        f"unknown revision {reveal(name)}",
         code="unknown-revision",
-        hint=f"if the remote has it, fetch it first: {fetch}"
+        hint=f"if it exists on the remote, run `{fetch}`"
         if fetch
-        else "git log --all --oneline lists what there is",
+        else "run `git log --all --oneline` to list the available revisions",
     )

@@ -42,9 +42,9 @@ def read_file(git: Git, commit: str, path: bytes) -> tuple[TreeFile, bytes] | No
     data = read_object(git, tree_file.id, "blob", limit=git.limits.file_bytes, doing=operation)
     if data.startswith(_LFS_POINTER):
         raise GitError(
-            f"git could not {operation}: Git LFS keeps its content elsewhere, and only a pointer to it is committed",
+            f"git could not {operation}: the commit contains only a Git LFS pointer",
             code="lfs-pointer",
-            hint="take lock files out of Git LFS: they are small texts that people review",
+            hint="remove lock files from Git LFS so that their changes can be reviewed",
         )
     return tree_file, data
 
@@ -72,7 +72,7 @@ def names_in(git: Git, commit: str, path: bytes) -> tuple[bytes, ...] | None:
 
 def names_at(git: Git, commit: str, path: bytes) -> tuple[bytes, ...]:
     """List a commit's directory without following symlinks. Empty if there is none. Raises GitError."""
-    operation = f"list a folder of {commit[:12]}"
+    operation = f"list a directory at {commit[:12]}"
     if not path:
         return tuple(read_folder(git, tree_of(git, commit, doing=operation), doing=operation))
     entry = entry_at(git, commit, path)
@@ -129,9 +129,9 @@ def _plain(git: Git, entry: Entry, path: bytes, commit: str) -> bytes:
     operation = _reading(path, commit)
     if entry.kind is not ObjectKind.FILE:
         raise GitError(
-            f"git could not {operation}: it, or a folder on the way to it, is a {entry.kind} there",
+            f"git could not {operation}: the path or one of its parents is a {entry.kind}",
             code="not-a-file",
-            hint="have a plain file in its place; a link could lead anywhere",
+            hint="commit a regular file at this path, without symlinks",
         )
     return read_object(git, entry.id, "blob", limit=git.limits.file_bytes, doing=operation)
 
@@ -161,7 +161,7 @@ class _Walk:
     def find(self) -> TreeFile | None:
         for _ in range(_MAX_STEPS):
             if not self._ahead:
-                raise self._error("it is a folder there", code="folder")
+                raise self._error("the path is a directory", code="folder")
             name = self._ahead.pop()
             if name in {b"", b"."}:
                 continue
@@ -179,14 +179,14 @@ class _Walk:
                     self._follow(entry)
                 case ObjectKind.SUBMODULE:
                     raise self._error(
-                        f"{shown(b'/'.join([*self._names, name]))} is a submodule there, a repository of its own",
+                        f"{shown(b'/'.join([*self._names, name]))} is a submodule",
                         code="submodule",
                     )
                 case ObjectKind.FILE:
                     if self._ahead:
                         return self._nothing()
                     return TreeFile(path=b"/".join([*self._names, name]), id=entry.id, linked=self._links > 0)
-        raise self._error("its path is too long", code="broken-symlink")
+        raise self._error("the path is too long", code="broken-symlink")
 
     def names(self) -> tuple[bytes, ...]:
         """List the directory that the lookup reached."""
@@ -201,12 +201,12 @@ class _Walk:
 
     def _nothing(self) -> TreeFile | None:
         if self._links:
-            raise self._error("it is a symbolic link there, which leads nowhere", code="broken-symlink")
+            raise self._error("broken symlink", code="broken-symlink")
         return None
 
     def _leave_folder(self) -> None:
         if not self._names:
-            raise self._error("it is a symbolic link there, which leads out of the repository", code="symlink-outside")
+            raise self._error("a symlink points outside the repository", code="symlink-outside")
         self._folders.pop()
         self._names.pop()
 
@@ -214,17 +214,17 @@ class _Walk:
         """Push a symlink's target onto the remaining path."""
         self._links += 1
         if self._links > self._git.limits.links:
-            raise self._error("symbolic links go in a circle there", code="broken-symlink")
+            raise self._error("too many levels of symlinks", code="broken-symlink")
         target = read_object(self._git, entry.id, "blob", limit=_LINK_BYTES, doing=self._doing)
         if target.startswith(b"/"):
-            raise self._error("it is a symbolic link there, which leads out of the repository", code="symlink-outside")
+            raise self._error("a symlink points outside the repository", code="symlink-outside")
         if not target or b"\0" in target:
-            raise self._error("it is a symbolic link there, which leads nowhere", code="broken-symlink")
+            raise self._error("broken symlink", code="broken-symlink")
         self._ahead.extend(target.split(b"/")[::-1])
 
     def _error(self, why: str, *, code: str) -> GitError:
         return GitError(
             f"git could not {self._doing}: {why}",
             code=code,
-            hint="compare with a revision at which it is a regular file",
+            hint="compare with a revision in which this path is a regular file",
         )

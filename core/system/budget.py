@@ -18,7 +18,7 @@ from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_HINT: Final = "no honest release comes near it; ask who runs the server what this is"
+_HINT: Final = "contact the server's operator. Normal releases are far below this limit"
 _MIB: Final = 1024 * 1024
 
 
@@ -65,8 +65,8 @@ class Allowance:
             exceeded = self._document_bytes > self._limits.document_bytes
         if exceeded:
             raise NoAnswerError(
-                f"the documents of this release have more than {self._limits.document_bytes} bytes together, which is"
-                " the limit; the rest was not read",
+                f"this release's metadata exceeds the total limit of {self._limits.document_bytes} bytes. "
+                "The rest was not read",
                 stage=stage,
                 code=ProblemCode.DOCUMENTS_TOO_LARGE,
                 hint=_HINT,
@@ -80,18 +80,18 @@ class Allowance:
         limits = self._limits
         new = set(hashes) - self._hashes
         if len(self._hashes) + len(new) > limits.hashes:
-            reason = f"this release would have more than {limits.hashes} in all"
+            reason = f"{limits.hashes} distinct hashes per release"
         elif self._mentions + len(hashes) > limits.mentions:
-            reason = f"this release would name hashes more than {limits.mentions} times in all"
+            reason = f"{limits.mentions} hash entries per release"
         elif self._total.hashes + len(new) > limits.hashes_of_all:
-            reason = f"all releases together would have more than {limits.hashes_of_all}"
+            reason = f"{limits.hashes_of_all} hashes per audit"
         else:
             self._hashes |= new
             self._mentions += len(hashes)
             self._total.hashes += len(new)
             return
         raise NoAnswerError(
-            f"a document with {len(hashes)} hashes was not used, since {reason}, which is the limit",
+            f"ignored a document with {len(hashes)} hashes because it would exceed the limit of {reason}",
             stage=stage,
             code=ProblemCode.TOO_MANY_HASHES,
             hint=_HINT,
@@ -109,15 +109,15 @@ class Allowance:
 
     def gpg_spent(self) -> NoAnswerError:
         return NoAnswerError(
-            f"gpg has worked {self._limits.gpg_seconds:g} seconds for this release, which is the limit; the rest of its"
-            " keys and signatures was not checked",
+            f"gpg reached its time limit of {self._limits.gpg_seconds:g} seconds for this release. The "
+            "remaining keys and signatures were not checked",
             stage=Stage.SIGNATURE,
             code=ProblemCode.GPG_TIME_SPENT,
             hint=_HINT,
         )
 
 
-_CURRENT: Final[ContextVar[Allowance | None]] = ContextVar("allowance", default=None)
+_CURRENT: Final[ContextVar[Allowance | None]] = ContextVar("budget", default=None)
 
 
 def begin_allowance(limits: AuditLimits, total: Total | None = None) -> None:

@@ -53,14 +53,14 @@ class FolderFiles:
             real = Path(os.path.realpath(path))
             if real != self.within and self.within not in real.parents:
                 if os.path.lexists(path):
-                    raise UnreadableProblem(f"{path.name} lies outside of the repository")
+                    raise UnreadableProblem(f"{path.name} is outside the repository")
                 return None
             with os.scandir(real) as entries:
                 names = [entry.name for entry, _ in zip(entries, range(self._limits.names + 1), strict=False)]
         except (FileNotFoundError, NotADirectoryError):
             return None
         except (OSError, ValueError) as error:
-            raise UnreadableProblem(f"{path.name} cannot be looked into: {error}") from error
+            raise UnreadableProblem(f"cannot list {path.name}: {error}") from error
         return Folder(path=real, names=tuple(names), complete=len(names) <= self._limits.names)
 
     def body(self, path: Path) -> Body | None:
@@ -78,11 +78,11 @@ class FolderFiles:
     def _read(self, path: Path) -> bytes | None:
         real = Path(os.path.realpath(path))
         if self.within not in real.parents:
-            raise UnreadableProblem("it is a link that leads out of the repository")
+            raise UnreadableProblem("the symlink points outside the repository")
         if real.is_dir():
             return None
         self._spent.count_file()
         with os.fdopen(open_to_read(real, follow=False), "rb") as stream:
             if not stat.S_ISREG(os.fstat(stream.fileno()).st_mode):
-                raise UnreadableProblem("it is not a regular file")
+                raise UnreadableProblem("not a regular file")
             return self._spent.count_bytes(stream.read(self._limits.file_bytes + 1))

@@ -60,16 +60,22 @@ def _words(command: str) -> list[str]:
     try:
         argv = shlex.split(command)
     except ValueError as error:
-        raise ToolError(f"the editor “{command}” is no command: {error}", hint="correct EDITOR") from error
+        raise ToolError(
+            f"invalid command “{command}”: {error}",
+            hint="check the `editor` setting and the VISUAL, EDITOR and BROWSER variables",
+        ) from error
     if not argv:
-        raise ToolError(f"the editor “{command}” is no command", hint="correct EDITOR")
+        raise ToolError(
+            f"invalid command “{command}”",
+            hint="check the `editor` setting and the VISUAL, EDITOR and BROWSER variables",
+        )
     return argv
 
 
 def _usual(environ: Mapping[str, str]) -> list[str]:
     name = next((editor for editor in _EDITORS if find_program(editor, environ) is not None), "")
     if not name:
-        raise ToolError("no editor is known", hint="set EDITOR to the one that you like")
+        raise ToolError("no editor found", hint="set the EDITOR environment variable")
     return [name]
 
 
@@ -77,11 +83,13 @@ def _program(name: str, environ: Mapping[str, str]) -> str:
     if os.sep not in name:
         if (path := find_program(name, environ)) is not None:
             return str(path)
-        raise ToolError(f"the program “{name}” is in no absolute folder of PATH", hint="name it by its whole path")
+        raise ToolError(
+            f"“{name}” was not found on PATH (relative entries are ignored)", hint="specify the program's absolute path"
+        )
     if not Path(name).is_absolute():
         raise ToolError(
-            f"“{name}” leads from the current folder, and what was checked out there is never run",
-            hint="name the program by its whole path",
+            f"refusing to run “{name}”: a relative path could point to a program in the checkout",
+            hint="specify the program's absolute path",
         )
     return name
 
@@ -101,7 +109,7 @@ def _at_line(words: Sequence[str], path: Path, line: int) -> list[str]:
 def browser_command(environ: Mapping[str, str], address: str) -> list[str]:
     """Return the command that opens a URL. Raises ToolError for a non-web URL or if no browser is available."""
     if not web_link(address):
-        raise ToolError("this is no address that may be opened", hint="only plain https:// and http:// addresses are")
+        raise ToolError("refusing to open this URL", hint="use a plain https:// or http:// URL")
     browser = environ.get("BROWSER", "").split(os.pathsep)[0]
     if browser.strip():
         argv = _words(browser)
@@ -109,7 +117,7 @@ def browser_command(environ: Mapping[str, str], address: str) -> list[str]:
         return [_program(argv[0], environ), *rest, *([] if "%s" in browser else [address])]
     opener = next((path for path in (find_program(name, environ) for name in _OPENERS) if path is not None), None)
     if opener is None:
-        raise ToolError("no program opens a browser here", hint="copy the address instead, or set BROWSER")
+        raise ToolError("no browser found", hint="copy the URL instead, or set the BROWSER environment variable")
     return [str(opener), address]
 
 
@@ -118,7 +126,9 @@ def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int
     try:
         return subprocess.run(command, env=_handed_on(environ), check=False).returncode
     except (OSError, ValueError) as error:
-        raise ToolError(_not_started(command, error), hint="look at EDITOR") from error
+        raise ToolError(
+            _not_started(command, error), hint="check the `editor` setting and the VISUAL and EDITOR variables"
+        ) from error
 
 
 def run_beside(command: Sequence[str], environ: Mapping[str, str]) -> None:
@@ -133,13 +143,13 @@ def run_beside(command: Sequence[str], environ: Mapping[str, str]) -> None:
             start_new_session=True,
         )
     except (OSError, ValueError) as error:
-        raise ToolError(_not_started(command, error), hint="copy the address instead") from error
+        raise ToolError(_not_started(command, error), hint="copy the URL instead") from error
     try:
         code = process.wait(_SOON)
     except subprocess.TimeoutExpired:
         return  # The browser is still running.
     if code:
-        raise ToolError(f"{Path(command[0]).name} ended with {code}", hint="copy the address instead")
+        raise ToolError(f"{Path(command[0]).name} failed with exit code {code}", hint="copy the URL instead")
 
 
 def _handed_on(environ: Mapping[str, str]) -> dict[str, str]:
@@ -149,4 +159,4 @@ def _handed_on(environ: Mapping[str, str]) -> dict[str, str]:
 
 def _not_started(command: Sequence[str], error: Exception) -> str:
     reason = error.strerror if isinstance(error, OSError) else None
-    return f"{command[0]} cannot be started: {reason or 'its name or arguments are wrong'}"
+    return f"cannot start {command[0]}: {reason or 'invalid program name or arguments'}"

@@ -63,7 +63,7 @@ def files_below(top: Path) -> Iterator[FoundLockFile | LinkedFolder | Unreadable
             with os.scandir(current.folder) as entries:
                 children = sorted(entries, key=lambda entry: entry.name)
         except OSError as error:
-            yield UnreadableFolder(path=current.folder, reason=error.strerror or "it cannot be opened")
+            yield UnreadableFolder(path=current.folder, reason=error.strerror or "cannot open directory")
             continue
         repository = current.repository
         if not current.cache and any(entry.name == _VERSION_CONTROL for entry in children):

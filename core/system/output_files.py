@@ -28,13 +28,13 @@ def write_named_file(path: Path, data: bytes, *, what: str) -> None:
         _write(path, data)
     except _LinkError as error:
         raise SaveError(
-            f"{what} cannot be written to {path}: {error.link} is a symbolic link, and nothing is written through it",
-            hint="name a file in a folder that is none, or one outside of the working tree",
+            f"refusing to write {what} to {path}: {error.link} is a symlink",
+            hint="use a path without symlinks, or one outside the working tree",
         ) from error
     except (OSError, ValueError) as error:
         raise SaveError(
-            f"{what} cannot be written to {path}: {reason_of(error)}",
-            hint="name a file in a folder that is there and that you may write to",
+            f"cannot write {what} to {path}: {reason_of(error)}",
+            hint="use a path in an existing, writable directory",
         ) from error
 
 

@@ -52,7 +52,7 @@ class KeptProgram:
             )
         except (OSError, ValueError) as error:
             reason = error.strerror if isinstance(error, OSError) else None
-            raise NotStartedError(reason or "its name or arguments are wrong") from error
+            raise NotStartedError(reason or "invalid program name or arguments") from error
         assert process.stdin is not None  # noqa: S101
         assert process.stdout is not None  # noqa: S101
         assert process.stderr is not None  # noqa: S101

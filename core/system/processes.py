@@ -40,7 +40,7 @@ class Ended(Struct, frozen=True, kw_only=True):
     complaint: bytes
 
     def __repr__(self) -> str:
-        return f"Ended({self.exit_code})"
+        return f"ProcessResult({self.exit_code})"
 
 
 def search_path(environ: Mapping[str, str], *, separator: str = os.pathsep) -> list[str]:
@@ -109,7 +109,7 @@ def run(
         )
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else None
-        raise NotStartedError(reason or "its name or arguments are wrong") from error
+        raise NotStartedError(reason or "invalid program name or arguments") from error
     with process:
         try:
             return _watched(process, given, bounds)

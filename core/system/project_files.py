@@ -17,7 +17,7 @@ from lockwarden.core.system.symlinks import link_on_the_way
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import FileChangedError, OwnFileError, PolicyError, SaveError
 
-_AGAIN = "read it again and decide anew"
+_AGAIN = "reload the file and make your changes again"
 
 
 def read_own_file(
@@ -41,8 +41,8 @@ def read_own_file(
         try:
             mode = os.fstat(descriptor).st_mode
             if not stat.S_ISREG(mode):
-                description = "a folder" if stat.S_ISDIR(mode) else "not a regular file"
-                raise build_error(f"it is {description}", "put a plain file there")
+                description = "a directory" if stat.S_ISDIR(mode) else "not a regular file"
+                raise build_error(f"the path is {description}", "replace it with a regular file")
             with open(descriptor, "rb", closefd=False) as file:
                 return file.read(limit + 1)
         finally:
@@ -51,11 +51,15 @@ def read_own_file(
         return None
     except OSError as problem:
         if problem.errno == errno.ELOOP:
-            description = "it is a symbolic link that leads in a circle" if follow_links else "it is a symbolic link"
-            raise build_error(description, "put the file itself there; a link could lead anywhere") from problem
-        raise build_error(f"it cannot be read: {reason_of(problem)}", "check that you may read it") from problem
+            description = (
+                "too many levels of symlinks"
+                if follow_links
+                else "the file is a symlink, which could point outside the repository"
+            )
+            raise build_error(description, "replace the symlink with a regular file") from problem
+        raise build_error(f"cannot read the file: {reason_of(problem)}", "check the read permissions") from problem
     except ValueError as problem:
-        raise build_error("its name is not a path", "name a file") from problem
+        raise build_error("invalid path", "specify the path of a file") from problem
 
 
 def save_own_file(path: Path, data: bytes, *, expected: bytes | None) -> None:
@@ -65,7 +69,7 @@ def save_own_file(path: Path, data: bytes, *, expected: bytes | None) -> None:
     the contents differ, and SaveError if writing fails.
     """
     if (link := link_on_the_way(path)) is not None:
-        raise SaveError(f"{link} is a symbolic link, and nothing is written through it", hint="make a folder of it")
+        raise SaveError(f"refusing to write through the symlink {link}", hint="replace the symlink with a directory")
     _expect(path, expected)
     try:
         like = None if expected is None else path.lstat()
@@ -76,11 +80,11 @@ def save_own_file(path: Path, data: bytes, *, expected: bytes | None) -> None:
                 _expect(path, expected)
                 temporary.replace(path)
     except FileExistsError as error:
-        raise _changed(path, "is there now and was not before") from error
+        raise _changed(path, "was created by another process") from error
     except OSError as error:
         raise SaveError(
-            f"{path} could not be written: {reason_of(error)}",
-            hint="check that you may write to its folder and that the disk has room",
+            f"cannot write {path}: {reason_of(error)}",
+            hint="check the directory's permissions and the free disk space",
         ) from error
     sync_folder(path.parent)
 
@@ -102,12 +106,12 @@ def _expect(path: Path, expected: bytes | None) -> None:
     try:
         actual = read_own_file(path, name=str(path), limit=len(expected or b""), error=PolicyError)
     except PolicyError as error:
-        raise _changed(path, f"cannot be read any more: {error.diagnostics[0].message}") from error
+        raise _changed(path, f"is no longer readable ({error.diagnostics[0].message})") from error
     if actual == expected:
         return
     if expected is None:
-        raise _changed(path, "is there now and was not before")
-    raise _changed(path, "was changed since it was read" if actual is not None else "is gone")
+        raise _changed(path, "was created by another process")
+    raise _changed(path, "has changed since it was read" if actual is not None else "was deleted")
 
 
 def _changed(path: Path, what: str) -> FileChangedError:

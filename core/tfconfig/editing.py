@@ -28,13 +28,13 @@ def with_texts(text: str, texts: Mapping[Span, str], *, in_json: bool) -> str:
     applied: set[Span] = set()
     expected = _with(before, texts, applied)
     if applied != texts.keys():
-        raise OwnFileEditError("no text stands where another should be written", hint="read it again")
+        raise OwnFileEditError("cannot find the string to replace", hint="reload the file and try again")
     try:
         after = read_body(edited, in_json=in_json)
     except UnreadableProblem as problem:
-        raise OwnFileEditError(f"the file could not be read any more: {problem}") from problem
+        raise OwnFileEditError(f"the edit would make the file invalid: {problem}") from problem
     if after != expected:
-        raise OwnFileEditError("the file would not say exactly what it should")
+        raise OwnFileEditError("the edit would change the file in an unexpected way")
     return edited
 
 

@@ -37,7 +37,7 @@ def body_of(data: bytes, name: str) -> Body:
     try:
         text = data.decode()
     except UnicodeDecodeError as error:
-        raise UnreadableProblem("it is not UTF-8") from error
+        raise UnreadableProblem("the file is not valid UTF-8") from error
     return read_body(text, in_json=is_json(name))
 
 
@@ -67,7 +67,7 @@ class Spending:
         """Call before reading a file. Raises UnreadableProblem if there are too many."""
         self._files -= 1
         if self._files < 0:
-            raise UnreadableProblem(f"there are more than {self._limits.files} files")
+            raise UnreadableProblem(f"the configuration exceeds the limit of {self._limits.files} files")
 
     def count_bytes(self, data: bytes) -> bytes:
         """Count and return a file's contents. Raises UnreadableProblem if they exceed a limit.
@@ -75,8 +75,8 @@ class Spending:
         Callers need to read only one byte past the per-file limit.
         """
         if len(data) > self._limits.file_bytes:
-            raise UnreadableProblem(f"it is larger than the limit of {self._limits.file_bytes} bytes")
+            raise UnreadableProblem(f"the file is larger than the limit of {self._limits.file_bytes} bytes")
         self._bytes -= len(data)
         if self._bytes < 0:
-            raise UnreadableProblem(f"all files together are larger than the limit of {self._limits.bytes} bytes")
+            raise UnreadableProblem(f"the configuration exceeds the total size limit of {self._limits.bytes} bytes")
         return data

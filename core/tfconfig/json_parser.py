@@ -66,9 +66,9 @@ def read_json(text: str) -> Body:
     try:
         document = json.loads(text, object_pairs_hook=build_object)
     except ValueError as error:
-        raise UnreadableProblem("it is not JSON", line=getattr(error, "lineno", 0)) from error
+        raise UnreadableProblem("invalid JSON", line=getattr(error, "lineno", 0)) from error
     except RecursionError as error:
-        raise UnreadableProblem("it is nested too deeply") from error
+        raise UnreadableProblem("the JSON is nested too deeply") from error
     return _body(document, "")
 
 
@@ -123,10 +123,10 @@ def _pairs(value: object) -> Iterator[tuple[str, object, tuple[int, Span | None]
     elif isinstance(value, list):
         for element in value:
             if not isinstance(element, _Object):
-                raise UnreadableProblem("there is something else where an object should be")
+                raise UnreadableProblem("expected a JSON object")
             yield from _named(element)
     elif value is not None:
-        raise UnreadableProblem("there is something else where an object should be")
+        raise UnreadableProblem("expected a JSON object")
 
 
 def _named(value: _Object) -> Iterator[tuple[str, object, tuple[int, Span | None]]]:

@@ -75,11 +75,11 @@ class ConfigScanner:
         """Return the next token, or END at the end of the input. A line comment is returned as NEWLINE."""
         self._words += 1
         if self._words > MAX_WORDS:
-            raise self.problem(f"it has more than {MAX_WORDS} words")
+            raise self.problem(f"the file exceeds the limit of {MAX_WORDS} tokens")
         while True:
             match = _TOKEN.match(self._text, self._position)
             if match is None:
-                raise self.problem("it has a character that cannot stand there")
+                raise self.problem("unexpected character")
             kind = "heredoc" if match["heredoc"] else match.lastgroup or ""
             self._position = match.end()
             match kind:
@@ -105,13 +105,13 @@ class ConfigScanner:
     def enter(self, depth: int) -> int:
         """Return the next nesting depth. Raises UnreadableProblem past the limit."""
         if depth >= MAX_DEPTH:
-            raise self.problem(f"it is nested more than {MAX_DEPTH} deep")
+            raise self.problem(f"nesting exceeds the limit of {MAX_DEPTH} levels")
         return depth + 1
 
     def _skip_comment(self) -> None:
         end = self._text.find("*/", self._position)
         if end < 0:
-            raise self.problem("a comment never ends")
+            raise self.problem("unterminated comment")
         self._position = end + 2
 
     def _quoted(self, depth: int) -> ConfigToken:
@@ -127,7 +127,7 @@ class ConfigScanner:
                 self.last_text = (start - 1, self._position)
                 return ConfigToken(ConfigTokenKind.TEXT, self._unescaped(source))
             if not self._text.startswith(("${", "%{"), self._position):
-                raise self.problem("a text does not end on its line")
+                raise self.problem("unterminated string")
             computed = True
             self._skip_expression(depth)
 
@@ -138,7 +138,7 @@ class ConfigScanner:
         while braces:
             token = self.next(depth=inner)
             if token.kind is ConfigTokenKind.END:
-                raise self.problem("an expression in a text never ends")
+                raise self.problem("unterminated template expression")
             if token.kind is ConfigTokenKind.MARK:
                 braces += (token.value == "{") - (token.value == "}")
 
@@ -149,7 +149,7 @@ class ConfigScanner:
             piece = _IN_HEREDOC.match(self._text, self._position)
             if piece is None:
                 if not self._text.startswith(("${", "%{"), self._position):
-                    raise self.problem(f"the text up to “{anchor}” never ends")
+                    raise self.problem(f"unterminated heredoc “{anchor}”")
                 is_literal_line = False
                 self._skip_expression(depth)
                 continue
@@ -157,7 +157,7 @@ class ConfigScanner:
                 content = self._text[line_start : self._position]
                 if is_literal_line and content.strip() == anchor:
                     if content.strip(" \t\r") != anchor:
-                        raise self.problem(f"it is not plain where the text up to “{anchor}” ends")
+                        raise self.problem(f"ambiguous whitespace around the heredoc terminator “{anchor}”")
                     return ConfigToken(ConfigTokenKind.TEMPLATE, "")
                 line_start, is_literal_line = piece.end(), True
             self._position = piece.end()
@@ -170,8 +170,8 @@ class ConfigScanner:
             return match[0][1:]
         if (digits := match[1] or match[2]) is not None:
             if (code := int(digits, 16)) > _LAST_CODE_POINT:
-                raise self.problem("there is no such character")
+                raise self.problem("invalid Unicode escape in string")
             return chr(code)
         if match[3] not in _ESCAPES:
-            raise self.problem("there is no such escape sequence in a text")
+            raise self.problem("invalid escape sequence in string")
         return _ESCAPES[match[3]]

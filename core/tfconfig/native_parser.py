@@ -31,7 +31,7 @@ class _Reader:
     def whole(self) -> Body:
         body = self._body(0)
         if self._word.kind is not ConfigTokenKind.END:
-            raise self._scanner.problem("a brace closes nothing")
+            raise self._scanner.problem("unexpected closing brace")
         return body
 
     def _body(self, depth: int) -> Body:
@@ -44,7 +44,7 @@ class _Reader:
             if self._at_line_end():
                 return Body(tuple(attributes), tuple(blocks))
             if self._word.kind is not ConfigTokenKind.NAME:
-                raise self._scanner.problem("the name of a setting or block is missing")
+                raise self._scanner.problem("expected an argument or block name")
             name, line = self._word.value, self._scanner.line
             self._advance()
             if self._at("="):
@@ -54,7 +54,7 @@ class _Reader:
             else:
                 blocks.append(self._block(name, depth, line))
             if not self._at_line_end():
-                raise self._scanner.problem("a line goes on where it should end")
+                raise self._scanner.problem("expected a newline")
 
     def _block(self, name: str, depth: int, line: int) -> Block:
         labels: list[str] = []
@@ -62,11 +62,11 @@ class _Reader:
             labels.append(self._word.value)
             self._advance()
         if not self._at("{"):
-            raise self._scanner.problem("“=” or “{” is missing")
+            raise self._scanner.problem("expected “=” or “{”")
         self._advance()
         body = self._body(self._scanner.enter(depth))
         if not self._at("}"):
-            raise self._scanner.problem("a block never ends")
+            raise self._scanner.problem("unclosed block")
         self._advance()
         return Block(name, tuple(labels), body, line)
 
@@ -81,7 +81,7 @@ class _Reader:
             ):
                 return
             if token.kind is ConfigTokenKind.END:
-                raise self._scanner.problem("a bracket never closes")
+                raise self._scanner.problem("unclosed bracket")
             if token.kind is ConfigTokenKind.MARK and token.value in _CLOSING:
                 closers.append(_CLOSING[token.value])
                 self._scanner.enter(depth + len(closers))
@@ -90,7 +90,7 @@ class _Reader:
                 and token.value in _CLOSES
                 and (not closers or closers.pop() != token.value)
             ):
-                raise self._scanner.problem("brackets do not match")
+                raise self._scanner.problem("mismatched brackets")
             yield token
 
     def _advance(self) -> None:

@@ -52,7 +52,7 @@ class _Walk:
             module = self._module(directory, root=directory == root)
             if module is None:
                 if directory != root:
-                    gaps.append(f"the module {self._shown(directory)} is missing, or has no configuration")
+                    gaps.append(f"the module {self._shown(directory)} is missing or has no configuration files")
                 continue
             has_configuration = has_configuration or directory == root
             requirements |= module.requirements
@@ -63,7 +63,7 @@ class _Walk:
                     seen.add(called)
                     pending.append(called)
             if len(seen) > self._limits.modules:
-                gaps.append(f"it has more than {self._limits.modules} modules")
+                gaps.append(f"the configuration exceeds the limit of {self._limits.modules} modules")
                 break
         return Required(requirements=frozenset(requirements), open=tuple(dict.fromkeys(gaps)), found=has_configuration)
 
@@ -89,12 +89,12 @@ class _Walk:
         if listing is None:
             return
         if not listing.complete:
-            open_.append(f"{folder.name} has more than {self._limits.names} names")
+            open_.append(f"{folder.name} exceeds the limit of {self._limits.names} directory entries")
         if tests and not _GENERATORS.isdisjoint(listing.names):
-            open_.append("Terragrunt may add to it")
+            open_.append("Terragrunt may generate more configuration")
         if tests:
             open_ += [
-                f"{filename} may require more"
+                f"{filename} may require more providers"
                 for filename in sorted(listing.names)
                 if filename.endswith(_OF_OTHER_COMMANDS)
             ][:1]
@@ -107,7 +107,7 @@ class _Walk:
                 if body is not None:
                     yield SourceFile(body=body, override=is_override(name), test=test)
             except UnreadableProblem as problem:
-                open_.append(f"{name} cannot be read: {problem}")
+                open_.append(f"cannot read {name}: {problem}")
 
     def _shown(self, folder: Path) -> str:
         return os.path.relpath(folder, self._within)

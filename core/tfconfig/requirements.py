@@ -127,11 +127,11 @@ def module_of(files: Iterable[SourceFile]) -> Module:
     module_sources = tuple(call for file in all_files for call in _calls(file))
     calls = tuple(dict.fromkeys(call for call in module_sources if call is not None and call.startswith(_LOCAL)))
     if any(call is None for call in module_sources):
-        gaps.append("it calls a module whose source is computed or missing")
+        gaps.append("a module's `source` is missing or not a constant")
     remote_sources = sorted({call for call in module_sources if call is not None and not call.startswith(_LOCAL)})
     if remote_sources:
         more = f" and {len(remote_sources) - 1} more" if len(remote_sources) > 1 else ""
-        gaps.append(f"it calls the module {redacted_source(remote_sources[0])}{more} from elsewhere")
+        gaps.append(f"the remote module {redacted_source(remote_sources[0])}{more} may require other providers")
     return Module(requirements=requirements, calls=calls, open=tuple(dict.fromkeys(gaps)))
 
 
@@ -146,7 +146,7 @@ def _declared(body: Body, open_: list[str]) -> dict[str, set[str]]:
             name = attribute.name.lower()
             sources = _sources(name, attribute.value)
             if sources is None:
-                open_.append(f"the source of the provider {name} is computed")
+                open_.append(f"the `source` of provider {name} is not a constant")
             by_name.setdefault(name, set()).update(sources or ())
     return by_name
 
@@ -233,7 +233,7 @@ def _requirement(source: str, versions: set[str | None], open_: list[str]) -> Pr
     try:
         addresses = frozenset(ProviderAddress.parse(source, default_registry=host) for host in DEFAULT_REGISTRIES)
     except InvalidAddressError:
-        open_.append(f"“{source}” is not the address of a provider")
+        open_.append(f"invalid provider address “{source}”")
         return None
     builtin = {address.namespace for address in addresses} == {BUILTIN_NAMESPACE}
     if builtin and all(address.hostname.ascii in BUILTIN_HOSTS for address in addresses):

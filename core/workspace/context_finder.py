@@ -243,9 +243,9 @@ class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
             inner = None if inner.root.parent == inner.root else self._repository(inner.root.parent)
         if not reached_root:
             raise GitError(
-                f"{place} lies in the repository {lexical_root} by its name, and a link leads out of it",
+                f"a symlink redirects {place} out of the repository {lexical_root}",
                 code="outside",
-                hint="name the file by the path that the link leads to",
+                hint="specify the file's real path",
             )
 
     def policy_path(self, lock_file: LockFile) -> Path:
@@ -309,9 +309,9 @@ class StandardsFinder(Struct, frozen=True, kw_only=True, dict=True):
             repository = self._repository(lexical_root)
         if repository is None and needed:
             raise GitError(
-                f"{lock_file} is in no git repository, so there is no revision to compare it with",
+                f"cannot compare with a base revision: {lock_file} is not in a Git repository",
                 code="not-a-repository",
-                hint="name a lock file in a repository's working tree; without a base all the rest is checked",
+                hint="check the lock file without a base revision, or use one inside a Git repository",
             )
         return repository
 

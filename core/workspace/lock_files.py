@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 MAX_HASHES: Final = 40_000
 """Limit on distinct hashes per run. An entry without hashes counts as one. Large repositories have about 4,000."""
-_ANEW: Final = "correct the file, or make it anew with tofu init or terraform init"
+_ANEW: Final = "fix the file, or regenerate it with `terraform init` or `tofu init`"
 
 
 class Loaded(Struct, frozen=True, kw_only=True):
@@ -129,8 +129,8 @@ class _Total:
             self._seen.update((entry.address, entry.version, hash_) for hash_ in entry.hash_set or (None,))
             if len(self._seen) > MAX_HASHES:
                 raise InputError(
-                    f"the lock files of this run have more than {MAX_HASHES} different hashes, which is the limit",
-                    hint=f"check fewer of them at a time; {lock_file.path} is the one that goes beyond",
+                    f"the lock files exceed the limit of {MAX_HASHES} distinct hashes per run",
+                    hint=f"check fewer lock files at a time. The limit was reached at {lock_file.path}",
                 )
 
 

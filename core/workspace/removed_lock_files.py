@@ -62,12 +62,12 @@ class How(StrEnum):
 
 
 _WORDS: Final[Mapping[How, str]] = {
-    How.GONE: "and is not there any more",
-    How.UNTRACKED: "and git does not keep it any more, so that others will not have it",
-    How.ELSEWHERE: "and a link or a submodule leads elsewhere from there",
-    How.OUTSIDE: "and a link in its way leads out of the repository, or nowhere",
-    How.SUBMODULE: "and a submodule that is not checked out is in its way",
-    How.NOT_CHECKED_OUT: "and another one is tracked that is not on disk",
+    How.GONE: "has been deleted",
+    How.UNTRACKED: "is no longer tracked by Git, so other checkouts will not have it",
+    How.ELSEWHERE: "is now redirected by a symlink or submodule",
+    How.OUTSIDE: "now goes through a symlink that is broken or points outside the repository",
+    How.SUBMODULE: "is now inside a submodule that is not checked out",
+    How.NOT_CHECKED_OUT: "has changed in the index and is not checked out",
 }
 
 
@@ -168,21 +168,22 @@ class BaseFiles:
     def _problems(
         self, displaced: Displaced, lock_file: LockFile, sides: tuple[BaseSide, ...], *, moved: bool
     ) -> Iterator[Problem]:
-        message = f"{shown(displaced.place)} is a lock file at {sides[0].name}, {_WORDS[displaced.how]}"
+        message = f"the lock file {shown(displaced.place)} exists in {sides[0].name} but {_WORDS[displaced.how]}"
         match displaced.how:
             case How.OUTSIDE | How.SUBMODULE:
                 yield Problem(
                     code=ProblemCode.LOCK_FILE_DISPLACED,
                     severity=Severity.ERROR,
-                    message=f"{message}: what a client reads there was not checked",
-                    hint="check submodules out, and put files in the place of links that lead out of the repository",
+                    message=f"{message}. The file that `init` would read there was not checked",
+                    hint="run `git submodule update --init`, or replace the symlink with regular files",
                 )
             case How.NOT_CHECKED_OUT:
                 yield Problem(
                     code=ProblemCode.LOCK_FILE_NOT_LOOKED_AT,
                     severity=Severity.WARNING,
                     message=message,
-                    hint="“git sparse-checkout disable”, or “git update-index --no-skip-worktree” brings it back",
+                    hint="check out the file with `git sparse-checkout disable` or `git update-index "
+                    "--no-skip-worktree`",
                 )
             case _:
                 yield Problem(code=ProblemCode.LOCK_FILE_GONE, severity=Severity.NOTE, message=message)

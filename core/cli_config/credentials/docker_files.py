@@ -59,10 +59,10 @@ def read_docker_file(path: Path, files: ConfigFiles = ON_DISK) -> DockerFile | N
     except FileNotFoundError:
         return None
     except (OSError, ValueError) as error:
-        reason = error.strerror if isinstance(error, OSError) else "it is no path"
-        raise DockerFileError(f"{path} cannot be read: {reason}") from error
+        reason = error.strerror if isinstance(error, OSError) else "invalid path"
+        raise DockerFileError(f"cannot read {path}: {reason}") from error
     except SyntaxProblem as problem:
-        raise DockerFileError(f"{path} cannot be read: {problem.message}") from problem
+        raise DockerFileError(f"cannot read {path}: {problem.message}") from problem
     if len(data) > MAX_BYTES:
         raise DockerFileError(f"{path} is larger than the limit of {MAX_BYTES} bytes")
     return parse_docker_file(data, path=str(path))
@@ -85,7 +85,7 @@ def _content(data: bytes, path: str) -> _Content:
         return read_json(data, _Content, whole=True)
     except (ValueError, RecursionError):
         # Suppress the cause, which would contain secrets.
-        raise DockerFileError(f"{path} is not JSON of the form that container tools write") from None
+        raise DockerFileError(f"{path} is not a valid Docker-style JSON configuration file") from None
 
 
 def _entries(content: _Content, path: str) -> list[AuthEntry]:
@@ -103,7 +103,7 @@ def _decoded(text: str, path: str) -> bytes:
         return base64.b64decode(text.replace("\r", "").replace("\n", ""), validate=True)
     except (binascii.Error, ValueError):
         # Suppress the cause, which would contain secrets.
-        raise DockerFileError(f"{path} holds an “auth” that is not base64") from None
+        raise DockerFileError(f"{path} contains an `auth` value that is not valid base64") from None
 
 
 def _prefix(key: str) -> RepositoryPrefix | None:
@@ -117,5 +117,5 @@ def _credential(decoded: bytes, key: str, path: str) -> BasicCredential | Useles
     """Parse `username:password`, preserving invalid UTF-8 as surrogates."""
     username, colon, password = decoded.decode("utf-8", "surrogateescape").partition(":")
     if not colon:
-        return UselessCredential(message=f"the entry “{key}” of {path} is no user name and password")
+        return UselessCredential(message=f"the entry “{key}” in {path} is not in username:password format")
     return BasicCredential(username=username, password=Secret(password))

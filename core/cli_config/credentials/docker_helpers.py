@@ -40,12 +40,10 @@ def ask_docker_helper(
     Raises NoAnswerError if the helper is missing, fails or returns invalid output.
     """
     if not valid_helper_name(name):
-        raise failure(
-            f"“{name}”", "has a name that no program can have", code=ProblemCode.HELPER_NAME, hint=_CORRECT_NAME
-        )
+        raise failure(f"“{name}”", "has an invalid name", code=ProblemCode.HELPER_NAME, hint=_CORRECT_NAME)
     program = find_docker_helper(name, environ, windows=windows)
     if program is None:
-        missing = "is not in any folder of the PATH"
+        missing = "was not found on PATH"
         raise failure(
             _PREFIX + name, missing, code=ProblemCode.HELPER_MISSING, hint="install it, or remove its configuration"
         )
@@ -58,22 +56,24 @@ def ask_docker_helper(
     return _credential(program, output.printed)
 
 
-_CORRECT_NAME: Final = "NAME in credsStore or credHelpers stands for the program docker-credential-NAME"
+_CORRECT_NAME: Final = (
+    "in `credsStore` or `credHelpers`, use only the part of the program name after `docker-credential-`"
+)
 
 
 def _credential(program: Path, printed: bytes) -> BasicCredential | None:
     response = json_object(printed)
     if response is None:
-        raise failure(program, "answered something that is no JSON object", code=ProblemCode.HELPER_GARBAGE)
+        raise failure(program, "did not return a JSON object", code=ProblemCode.HELPER_GARBAGE)
     members = {key.lower(): value for key, value in response.items()}
     username, secret = members.get("username") or "", members.get("secret") or ""
     if not (isinstance(username, str) and isinstance(secret, str)):
-        raise failure(program, "answered a user name or a secret that is no text", code=ProblemCode.HELPER_GARBAGE)
+        raise failure(program, "returned a username or secret that is not a string", code=ProblemCode.HELPER_GARBAGE)
     if username == _TOKEN_USER:
         raise failure(
             program,
-            "answered with a token, but only a user name and a password can be used",
+            "returned a token, but only a username and password are supported",
             code=ProblemCode.HELPER_TOKEN,
-            hint="log in with a user name and a password, or use an oci_credentials block",
+            hint="log in with a username and password, or use an `oci_credentials` block",
         )
     return BasicCredential(username=username, password=Secret(secret)) if username or secret else None

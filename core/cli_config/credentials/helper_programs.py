@@ -17,7 +17,7 @@ from lockwarden.core.system.processes import NotStartedError, ProgramStoppedErro
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 
-_TRY_YOURSELF: Final = "run it yourself to see what it says"
+_TRY_YOURSELF: Final = "run the helper manually to see its output"
 
 
 class HelperLimits(Struct, frozen=True, kw_only=True):
@@ -61,7 +61,7 @@ def run_helper(
     try:
         result = programs.run(command, environ=environ, folder=cwd, given=given, bounds=process_limits)
     except NotStartedError as error:
-        raise failure(program, f"cannot be started: {error}", code=ProblemCode.HELPER_NOT_STARTED) from error
+        raise failure(program, f"failed to start: {error}", code=ProblemCode.HELPER_NOT_STARTED) from error
     except ProgramStoppedError as error:
         raise _stopped(error.stop, program, limits) from error
     return HelperOutput(exit_code=result.exit_code, printed=result.printed, complained=bool(result.complaint))
@@ -74,7 +74,7 @@ def failure(program: Path | str, what: str, *, code: ProblemCode, hint: str = _T
 
 def _stopped(stop: Stop, program: Path, limits: HelperLimits) -> NoAnswerError:
     if stop is Stop.SIZE:
-        reason = f"printed more than {limits.output_bytes} bytes and was ended"
+        reason = f"was killed after printing more than {limits.output_bytes} bytes"
         return failure(program, reason, code=ProblemCode.HELPER_OUTPUT)
-    reason = f"did not end within {limits.seconds:g} seconds and was ended"
+    reason = f"timed out after {limits.seconds:g} seconds"
     return failure(program, reason, code=ProblemCode.HELPER_TIMEOUT)

@@ -1,4 +1,4 @@
-"""Reads download credentials from a netrc file.
+"""Read download credentials from a netrc file.
 
 The standard library's parser is not used because it differs from the clients. They keep quotes and backslashes in
 passwords, and use the first entry for a host.

@@ -45,7 +45,7 @@ class OciAnswer(Struct, frozen=True, kw_only=True):
         """The source of the credentials for display. Contains no secrets."""
         if self.candidate is None:
             return "anonymous"
-        return self.candidate.shown if self.credential else f"anonymous: nothing known to {self.candidate.shown}"
+        return self.candidate.shown if self.credential else f"anonymous: no credentials from {self.candidate.shown}"
 
 
 class ContainerFiles(Struct, frozen=True, kw_only=True):
@@ -80,7 +80,7 @@ def read_container_files(
         if file is not None:
             parsed.append(file)
         elif explicit_paths is not None:
-            errors.append(f"{path} does not exist, although the configuration names it")
+            errors.append(f"the configured credentials file {path} does not exist")
     if not errors:
         return ContainerFiles(files=tuple(parsed))
     text = "; ".join(errors)
@@ -127,7 +127,7 @@ class OciCredentialStore:
         unusable.
         """
         if error := self.files().error:
-            raise _unusable(domain, error, "correct docker_style_config_files in oci_default_credentials")
+            raise _unusable(domain, error, "correct `docker_style_config_files` in `oci_default_credentials`")
         try:
             chosen = choose(self.candidates(domain, repository))
         except MalformedEntryError as failure:
@@ -156,5 +156,5 @@ class OciCredentialStore:
 
 
 def _unusable(domain: str, why: str, hint: str) -> NoAnswerError:
-    message = f"the credentials for {domain} cannot be used: {why}"
+    message = f"cannot use the credentials for {domain}: {why}"
     return NoAnswerError(message, stage=Stage.CREDENTIALS, code=ProblemCode.CREDENTIALS_UNUSABLE, hint=hint)

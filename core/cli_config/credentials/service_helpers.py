@@ -59,13 +59,13 @@ def ask_service_helper(
     arguments = (*(argument.expose() for argument in program.arguments), "get", host)
     output = run_helper(program.path, arguments, environ=environ, folder=folder, limits=limits)
     if output.exit_code:
-        detail = "and said why" if output.complained else "and said nothing"
+        detail = "(error output hidden because it may contain secrets)" if output.complained else "(no error output)"
         raise failure(
             program.path, f"failed with exit code {output.exit_code} {detail}", code=ProblemCode.HELPER_FAILED
         )
     response = json_object(output.printed)
     if response is None:
-        raise failure(program.path, "answered something that is no JSON object", code=ProblemCode.HELPER_GARBAGE)
+        raise failure(program.path, "did not return a JSON object", code=ProblemCode.HELPER_GARBAGE)
     token = response.get("token")
     return Secret(token) if isinstance(token, str) else None
 

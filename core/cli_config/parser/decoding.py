@@ -62,7 +62,7 @@ def last_bool(items: Iterable[HclItem], name: str) -> tuple[bool, int] | None:
     for item in named(items, name):
         value = _value(item)
         if not (isinstance(value, Literal) and value.kind is LiteralKind.BOOL):
-            raise _wrong_type(value, name, "true or false without quotation marks")
+            raise _wrong_type(value, name, "`true` or `false` without quotes")
         result = (value.value == "true", item.line)
     return result
 
@@ -87,7 +87,7 @@ def text_of(value: Value, name: str) -> str:
     """Return a string or integer literal as a string."""
     if isinstance(value, Literal) and value.kind in (LiteralKind.TEXT, LiteralKind.NUMBER):
         return value.value
-    raise _wrong_type(value, name, "a text")
+    raise _wrong_type(value, name, "a string")
 
 
 def labelled(items: Iterable[HclItem], name: str) -> Iterator[tuple[str, HclItem]]:
@@ -149,7 +149,7 @@ def _texts_of(value: Value, name: str) -> tuple[str, ...]:
     if isinstance(value, HclBody) and not value.items:
         return ()
     if not isinstance(value, HclList):
-        raise _wrong_type(value, name, "a list of texts in brackets")
+        raise _wrong_type(value, name, "a list of strings")
     return tuple(text_of(element, name) for element in value.elements)
 
 
@@ -158,7 +158,7 @@ def _number_of(value: Value, name: str) -> int:
         number = _integer(value.value)
         if number is not None:
             return number
-    raise _wrong_type(value, name, "a whole number of at most 64 bits")
+    raise _wrong_type(value, name, "a 64-bit integer")
 
 
 def _integer(text: str) -> int | None:
@@ -181,4 +181,4 @@ def _wrong_type(value: Value, name: str, wanted: str) -> DecodeProblem:
             actual = "block"
         case _:
             assert_never(value)
-    return DecodeProblem(value.line, f"“{name}” needs {wanted}, not a {actual}")
+    return DecodeProblem(value.line, f"“{name}” must be {wanted}, not a {actual}")

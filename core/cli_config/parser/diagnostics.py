@@ -13,7 +13,7 @@ from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.severity import Severity
 
 _OF_TERRAFORM: Final = frozenset({"disable_checkpoint", "disable_checkpoint_signature"})
-_TERRAFORM_ALONE: Final = "Terraform alone knows it, for its questions about newer releases of itself"
+_TERRAFORM_ALONE: Final = "only affects Terraform's update checks"
 
 
 class ConfigurationDiagnostics:

@@ -121,10 +121,10 @@ def _hosts(items: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostics) ->
         if block.hostname is not None and merged != per_step[-1] and Client.TERRAFORM in diagnostics.clients:
             diagnostics.note(
                 line,
-                "Several host blocks for one host",
-                f"OpenTofu puts the host blocks for {block.hostname.display} in this file together, and Terraform "
-                "takes the last one alone",
-                hint="write all of its services into one block",
+                "Duplicate host blocks",
+                f"OpenTofu merges this file's `host` blocks for {block.hostname.display}, but Terraform uses "
+                "only the last one",
+                hint="put all of the host's services in one block",
             )
         yield block
 
@@ -134,7 +134,7 @@ def _services(entries: tuple[HclItem, ...], diagnostics: ConfigurationDiagnostic
     for body in (entry_body(entry, 'host "HOST"') for entry in entries):
         for item in named(body, "services"):
             if not isinstance(item.value, HclBody) and not item.labels:
-                raise DecodeProblem(item.value.line, "“services” needs names and URLs in braces")
+                raise DecodeProblem(item.value.line, "`services` must be a map of service names to URLs")
             services.update(_members(item))
         diagnostics.ignore(unknown(body, ("services",)), "host")
     return services
@@ -208,9 +208,11 @@ def _hostname(label: str, name: str, line: int, diagnostics: ConfigurationDiagno
     try:
         return Hostname.parse(label)
     except InvalidAddressError as error:
-        reason = "it holds the character “@”" if "@" in label else error.message
+        reason = "it contains “@”" if "@" in label else error.message
         summary = f"The {name} block has an invalid hostname"
-        diagnostics.error(line, summary, f"the label of this {name} block is not a hostname: {reason}", hint=error.hint)
+        diagnostics.error(
+            line, summary, f"the label of this `{name}` block is not a hostname: {reason}", hint=error.hint
+        )
         return None
 
 
@@ -242,10 +244,10 @@ def read_registry_protocols(
             diagnostics.error(
                 item.line,
                 "Duplicate registry_protocols block",
-                f"there is a {REGISTRY_PROTOCOLS} block on line {line} already",
+                f"`{REGISTRY_PROTOCOLS}` is already defined on line {line}",
             )
         elif not isinstance(item.value, HclBody):
-            diagnostics.error(item.line, _SUMMARY, f"“{REGISTRY_PROTOCOLS}” is a block with braces")
+            diagnostics.error(item.line, _SUMMARY, f"`{REGISTRY_PROTOCOLS}` must be a block")
         else:
             protocols, line = _read(item.value.items, diagnostics), item.line
     return protocols

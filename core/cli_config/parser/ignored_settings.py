@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from lockwarden.core.values.origins import Origin
 
-NO_CLIENT: Final = "no client knows it"
+NO_CLIENT: Final = "not recognized by Terraform or OpenTofu"
 
 
 class IgnoredKind(StrEnum):

@@ -17,7 +17,7 @@ from lockwarden.core.values.errors import InvalidAddressError
 NAME: Final = "provider_installation"
 _BLOCK: Final = "Invalid provider_installation block"
 _METHOD: Final = "Invalid provider_installation method block"
-_JSON: Final = 'in JSON, write {"provider_installation": [{"direct": [{…}]}]} with one list per block, or write HCL'
+_JSON: Final = 'wrap each JSON block in a list, as in {"provider_installation": [{"direct": [{…}]}]}, or use HCL'
 
 
 def read_installations(
@@ -33,14 +33,17 @@ def _read_block(
     item: HclItem, document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics
 ) -> ProviderInstallation | None:
     if item.assigned or not isinstance(item.value, HclBody):
-        diagnostics.error(item.line, _BLOCK, f"“{NAME}” is a block and takes no equals sign")
+        diagnostics.error(item.line, _BLOCK, f"`{NAME}` must be a block without an equals sign")
         return None
     if item.labels and document.json:
         diagnostics.warning(
-            item.line, _BLOCK, "the clients do not see the methods in this form, and install nothing at all", hint=_JSON
+            item.line,
+            _BLOCK,
+            "Terraform and OpenTofu ignore methods in this JSON layout, so no providers can be installed",
+            hint=_JSON,
         )
     elif item.labels:
-        diagnostics.error(item.line, _BLOCK, f"a {NAME} block has no labels")
+        diagnostics.error(item.line, _BLOCK, f"a `{NAME}` block must not have labels")
     reader = _Reader(document.json, diagnostics)
     for method in item.value.items:
         reader.read(method)
@@ -69,7 +72,7 @@ class _Reader:
             self._complain(item.line, _METHOD, f"“{item.name}” must be a block without an equals sign", hint=hint)
             return
         if item.labels and not self._json:
-            self._complain(item.line, _METHOD, f"a {item.name} block has no labels")
+            self._complain(item.line, _METHOD, f"a {item.name} block must not have labels")
         if item.name == "dev_overrides":
             self._read_overrides(item, item.value.items)
             return
@@ -87,12 +90,12 @@ class _Reader:
 
     def _read_overrides(self, item: HclItem, entries: Sequence[HclItem]) -> None:
         if self._seen:
-            self._complain(item.line, _METHOD, "dev_overrides must come before all other methods")
+            self._complain(item.line, _METHOD, "`dev_overrides` must come before all other installation methods")
             return
         try:
             overrides = [(entry, text_of(entry.value, entry.name)) for entry in entries]
         except DecodeProblem as problem:
-            self._complain(problem.line, _METHOD, f"in this dev_overrides block, {problem.message}")
+            self._complain(problem.line, _METHOD, f"in this `dev_overrides` block, {problem.message}")
             return
         for entry, directory in overrides:
             try:

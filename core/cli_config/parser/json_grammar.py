@@ -27,11 +27,11 @@ _TOKEN: Final = LatePattern(
     )""",
     re.VERBOSE,
 )
-_FORM: Final = "the first character makes it JSON; write strict JSON, without comments and without a comma at the end"
+_FORM: Final = "use strict JSON, without comments or trailing commas. A file that starts with `{` is parsed as JSON"
 
 
 _SHOWN: Final = {
-    "text": "a text",
+    "text": "a string",
     "number": "a number",
     "float": "a number",
     "word": "true, false or null",
@@ -82,7 +82,7 @@ class _Reader:
     def _member(self, depth: int) -> HclItem:
         token = self._token
         if token.kind != "text":
-            raise self._unexpected("a name in quotation marks")
+            raise self._unexpected("a quoted property name")
         name = self._text_of(token)
         self._advance()
         self._take(":")
@@ -126,14 +126,14 @@ class _Reader:
         token = self._token
         if self._at("[") or token.kind == "word":
             description = "a list" if self._at("[") else _SHOWN["word"]
-            raise SyntaxProblem(token.line, f"{description} in a list is nothing that the clients can read")
+            raise SyntaxProblem(token.line, f"Terraform and OpenTofu cannot read {description} inside a list")
         return self._value(depth)
 
     def _text_of(self, token: _Token) -> str:
         try:
             value: str = json.loads(token.source)
         except ValueError as error:
-            raise SyntaxProblem(token.line, "there is no such escape sequence in a text") from error
+            raise SyntaxProblem(token.line, "invalid escape sequence in string") from error
         return value.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "replace")
 
     def _enter(self, mark: str, depth: int) -> None:
@@ -155,7 +155,7 @@ class _Reader:
     def _next(self) -> _Token:
         self._words += 1
         if self._words > MAX_WORDS:
-            raise SyntaxProblem(self._line, f"it has more than {MAX_WORDS} words")
+            raise SyntaxProblem(self._line, f"the file exceeds the limit of {MAX_WORDS} tokens")
         match = _TOKEN.match(self._text, self._position)
         if match is None:
             raise self._bad_character()
@@ -170,13 +170,13 @@ class _Reader:
         position = rest.end() if rest else self._position
         line = self._line + self._text.count("\n", self._position, position)
         if self._text[position] == '"':
-            return SyntaxProblem(line, "a text begins here and does not end on its line", hint='close it with "')
-        return SyntaxProblem(line, f"the character U+{ord(self._text[position]):04X} cannot stand here", hint=_FORM)
+            return SyntaxProblem(line, "unterminated string", hint="add the closing quote")
+        return SyntaxProblem(line, f"unexpected character U+{ord(self._text[position]):04X}", hint=_FORM)
 
     def _unexpected(self, expected: str) -> SyntaxProblem:
         token = self._token
         actual = f"“{token.source}”" if token.kind == "mark" else _SHOWN[token.kind]
-        return SyntaxProblem(token.line, f"{expected} is expected here, not {actual}", hint=_FORM)
+        return SyntaxProblem(token.line, f"expected {expected}, found {actual}", hint=_FORM)
 
 
 def _as_blocks(body: HclBody) -> HclBody:

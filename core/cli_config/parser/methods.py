@@ -52,8 +52,8 @@ def read_method(item: HclItem, items: Sequence[HclItem], diagnostics: Configurat
     """Parse one installation method. Raises MethodProblem or DecodeProblem."""
     if item.name not in _ARGUMENTS:
         raise MethodProblem(
-            f"there is no provider installation method “{item.name}”",
-            hint="direct, filesystem_mirror, network_mirror, oci_mirror and dev_overrides are known",
+            f"unknown provider installation method “{item.name}”",
+            hint="use `direct`, `filesystem_mirror`, `network_mirror`, `oci_mirror` or `dev_overrides`",
         )
     lists = {name: all_texts(items, name) or () for name in _PATTERNS}
     method = _READERS[item.name](item, items, lists, diagnostics)
@@ -106,26 +106,26 @@ def _warn_of_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDia
     if reason := why_no_client_asks(method.url):
         diagnostics.warning(
             line,
-            "Host of a URL that the clients never ask",
-            f"both clients end where they want something of this network mirror: {reason}",
-            hint="give the mirror a host name of letters, digits and dashes",
+            "Invalid network mirror hostname",
+            f"`init` fails when it uses this network mirror: {reason}",
+            hint="use a hostname that contains only letters, digits, hyphens and dots",
         )
     if urlsplit(method.url).netloc.rpartition("@")[0]:
         diagnostics.warning(
             line,
-            "User name or password in a URL",
-            f"the URL of the network mirror at {host} holds a user name or a password, so that it is not asked here",
-            hint=f"leave it out; where the mirror takes a token, write a credentials block for {host}, or set its"
-            " TF_TOKEN_… variable",
+            "Credentials in URL",
+            f"Lockwarden will not query the network mirror at {host} because its URL contains a username or password",
+            hint="remove the credentials from the URL. If the mirror accepts a token, add a `credentials` block "
+            f"for {host} or set its TF_TOKEN_* variable",
         )
     stripped = method.url.rstrip(" ")
     if stripped != method.url:
         intended_url = without_secrets(stripped)
         diagnostics.warning(
             line,
-            "Space at the end of a URL",
-            f"the clients drop what stands behind the last slash of {redacted_url} and ask below {base}",
-            hint=f"write {intended_url}{'' if intended_url.endswith('/') else '/'}",
+            "Trailing space in URL",
+            f"Terraform and OpenTofu drop the last path segment of {redacted_url} and use {base} instead",
+            hint=f"use {intended_url}{'' if intended_url.endswith('/') else '/'}",
         )
     else:
         warn_of_a_dropped_part(redacted_url, base, line, diagnostics)
@@ -136,9 +136,9 @@ def warn_of_a_dropped_part(shown: str, base: str, line: int, diagnostics: Config
     if base.rstrip("/") != shown.rstrip("/"):
         diagnostics.warning(
             line,
-            "URL without a slash at its end",
-            f"the clients drop the last part of {shown} and ask below {base}",
-            hint=f"write {shown}/",
+            "Missing trailing slash in URL",
+            f"Terraform and OpenTofu drop the last path segment of {shown} and use {base} instead",
+            hint=f"use {shown}/",
         )
 
 
@@ -147,25 +147,23 @@ def _oci(item: HclItem, items: Sequence[HclItem], lists: _Lists, diagnostics: Co
     try:
         template = parse_template(text, include=_readable(lists["include"]))
     except TemplateProblem as problem:
-        raise MethodProblem(
-            f"the repository template cannot be used: {problem}", summary=_TEMPLATE, line=line
-        ) from problem
+        raise MethodProblem(f"invalid repository template: {problem}", summary=_TEMPLATE, line=line) from problem
     include, exclude = _patterns(items, lists, diagnostics)
     if Client.TERRAFORM in diagnostics.clients:
         diagnostics.note(
             item.line,
             _METHOD,
-            "OpenTofu alone knows oci_mirror: Terraform reports an error in this file and goes on without the method",
-            hint="keep it in a file that OpenTofu alone reads, .tofurc, where both clients are used",
+            "only OpenTofu supports `oci_mirror`. Terraform reports an error for this file and ignores the block",
+            hint="if you also use Terraform, move the block to .tofurc, which only OpenTofu reads",
         )
     if template.unsupported:
-        diagnostics.warning(line, _TEMPLATE, f"the repository template cannot be expanded: {template.unsupported}")
+        diagnostics.warning(line, _TEMPLATE, f"cannot expand the repository template: {template.unsupported}")
     elif template.text.endswith(":"):
         diagnostics.warning(
             line,
-            "Colon at the end of a repository template",
-            "the repository template ends in a colon with nothing behind it, which the clients drop",
-            hint=f"write {template.text.removesuffix(':')}; the version's tag is added by the client",
+            "Trailing colon in repository template",
+            "OpenTofu ignores the colon at the end of the repository template",
+            hint=f"use {template.text.removesuffix(':')} (OpenTofu appends the version tag)",
         )
     return OciMirror(origin=diagnostics.at(item.line), include=include, exclude=exclude, template=template)
 
@@ -181,7 +179,7 @@ _READERS: Final[Mapping[str, Callable[[HclItem, Sequence[HclItem], _Lists, Confi
 def _required(items: Sequence[HclItem], name: str) -> tuple[str, int]:
     argument = last_text(items, name)
     if argument is None or not argument[0]:
-        raise MethodProblem(f"the argument “{name}” is required")
+        raise MethodProblem(f"the argument `{name}` is required")
     return argument
 
 
@@ -225,7 +223,7 @@ def _shown_url(url: str, line: int) -> str:
         usable = False
     if not usable:
         raise PatternProblem(
-            "a network mirror must be at an https:// URL with a host name", summary=_URL, line=line
+            "a network mirror URL must use https:// and include a hostname", summary=_URL, line=line
         ) from None
     return without_secrets(url)
 

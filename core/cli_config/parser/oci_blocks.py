@@ -29,7 +29,7 @@ _HELPER: Final = "docker_credentials_helper"
 _CREDENTIALS_SUMMARY: Final = "Invalid oci_credentials block"
 _DEFAULTS_SUMMARY: Final = "Invalid oci_default_credentials block"
 _GROUPS: Final = (("username", "password"), ("access_token", "refresh_token"), (_HELPER,))
-_GROUP_WORDS: Final = "username and password, or access_token and refresh_token, or docker_credentials_helper"
+_GROUP_WORDS: Final = "`username` and `password`, `access_token` and `refresh_token`, or `docker_credentials_helper`"
 _DEFAULT_ARGUMENTS: Final = ("discover_ambient_credentials", "docker_style_config_files", _HELPER)
 
 
@@ -90,20 +90,20 @@ def _with_one_label(item: HclItem, *, json: bool) -> HclItem:
 
 def _credentials(item: HclItem, diagnostics: ConfigurationDiagnostics) -> OciCredentials:
     if len(item.labels) != 1 or not isinstance(item.value, HclBody):
-        raise _BlockProblem("it needs one label, the registry or repositories that it is for, and then braces")
+        raise _BlockProblem("expected a block with one label: the registry or repository prefix")
     label = item.labels[0]
     try:
         prefix = RepositoryPrefix.parse(label)
     except RepositoryAddressError as error:
-        raise _BlockProblem(f"its label cannot be used: {error.message}", hint=error.hint) from error
+        raise _BlockProblem(f"invalid label: {error.message}", hint=error.hint) from error
     items = item.value.items
     values = {name: last_text(items, name) for group in _GROUPS for name in group}
     used_groups = [group for group in _GROUPS if any(values[name] is not None for name in group)]
     if len(used_groups) != 1:
-        raise _BlockProblem(f"it must set {_GROUP_WORDS}{', and only one of these' if used_groups else ''}")
+        raise _BlockProblem(f"the block must set {'only ' if used_groups else ''}one of: {_GROUP_WORDS}")
     missing = [name for name in used_groups[0] if values[name] is None]
     if missing:
-        raise _BlockProblem(f"it must set both {' and '.join(used_groups[0])}; {missing[0]} is missing")
+        raise _BlockProblem(f"the block must set both {' and '.join(used_groups[0])}, but {missing[0]} is missing")
     texts = tuple(argument[0] for argument in map(values.__getitem__, used_groups[0]) if argument is not None)
     credential = _credential(used_groups[0], texts, prefix)
     diagnostics.ignore(unknown(items, values), CREDENTIALS)
@@ -114,14 +114,14 @@ def _credential(group: tuple[str, ...], texts: tuple[str, ...], prefix: Reposito
     if group == (_HELPER,):
         if prefix.path:
             raise _BlockProblem(
-                f"{_HELPER} cannot be used for some repositories only",
-                hint=f"such helpers know whole registries: use the label “{prefix.domain}”",
+                f"`{_HELPER}` applies to a whole registry, so the label must not include a repository path",
+                hint=f"use the label “{prefix.domain}”",
             )
         _check_helper(texts[0])
         return HelperCredential(name=texts[0])
     first, second = texts
     if not first:
-        return UselessCredential(message=f"the oci_credentials block has an empty {group[0]}")
+        return UselessCredential(message=f"the `oci_credentials` block has an empty `{group[0]}`")
     if group[0] == "username":
         return BasicCredential(username=first, password=Secret(second))
     return TokenCredential(access_token=Secret(first), refresh_token=Secret(second))
@@ -130,8 +130,8 @@ def _credential(group: tuple[str, ...], texts: tuple[str, ...], prefix: Reposito
 def _check_helper(name: str) -> None:
     if not valid_helper_name(name):
         raise _BlockProblem(
-            f"“{name}” cannot be the name of a Docker credential helper",
-            hint="NAME stands for the program docker-credential-NAME on the PATH",
+            f"invalid Docker credential helper name “{name}”",
+            hint="use only the part of the program name after `docker-credential-`, and put the program on PATH",
         )
 
 
@@ -139,9 +139,9 @@ def _defaults(
     item: HclItem, document: ConfigurationDocument, diagnostics: ConfigurationDiagnostics, *, windows: bool
 ) -> OciDefaults:
     if item.assigned or not isinstance(item.value, HclBody):
-        raise _BlockProblem("it is a block and takes no equals sign")
+        raise _BlockProblem("expected a block without an equals sign")
     if item.labels and not document.json:
-        raise _BlockProblem("it has no labels")
+        raise _BlockProblem("the block must not have labels")
     items = item.value.items
     discover = last_bool(items, "discover_ambient_credentials")
     files = last_texts(items, "docker_style_config_files")
@@ -164,14 +164,14 @@ def _complain_of_contradictions(
 ) -> None:
     """Report invalid arguments. As in the clients, the block still applies."""
     if helper is not None and not valid_helper_name(helper[0]):
-        message = f"“{helper[0]}” cannot be the name of a Docker credential helper"
+        message = f"invalid Docker credential helper name “{helper[0]}”"
         diagnostics.error(helper[1], _DEFAULTS_SUMMARY, message)
     if discover is not None and not discover[0] and files is not None:
         diagnostics.error(
             files[1],
             _DEFAULTS_SUMMARY,
-            "docker_style_config_files has no use where discover_ambient_credentials is false",
-            hint="remove one of the two",
+            "`docker_style_config_files` has no effect when `discover_ambient_credentials` is false",
+            hint="remove one of the arguments",
         )
 
 

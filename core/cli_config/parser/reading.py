@@ -23,7 +23,7 @@ def parse(data: bytes, *, path: str) -> ConfigurationDocument:
     Raises SyntaxProblem at the first error.
     """
     if len(data) > MAX_BYTES:
-        raise SyntaxProblem(1, f"it is larger than the limit of {MAX_BYTES} bytes")
+        raise SyntaxProblem(1, f"the file is larger than the limit of {MAX_BYTES} bytes")
     text = decoded(data)
     is_json = text.lstrip().startswith("{")
     if is_json:
@@ -43,9 +43,9 @@ def read_bytes(path: Path, *, limit: int = MAX_BYTES) -> bytes:
     try:
         mode = os.fstat(descriptor).st_mode
         if not (stat.S_ISREG(mode) or _is_null_device(descriptor)):
-            file_type = "a folder" if stat.S_ISDIR(mode) else "not a regular file"
+            file_type = "a directory" if stat.S_ISDIR(mode) else "not a regular file"
             raise SyntaxProblem(
-                0, f"it is {file_type}", hint="name a file; what comes through a pipe has to be saved first"
+                0, f"the path is {file_type}", hint="specify a regular file. Save piped input to a file first"
             )
         with open(descriptor, "rb", closefd=False) as file:
             return file.read(limit + 1)

@@ -14,7 +14,7 @@ MAX_LENGTH: Final = 1024
 _DOMAIN: Final = LatePattern(r"(?:[A-Za-z0-9._~-]|[^\x00-\x7f])+(?::[0-9]*)?|\[[0-9A-Fa-f:.]+\](?::[0-9]*)?")
 _SEGMENT: Final = r"[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*"
 _PATH: Final = LatePattern(rf"{_SEGMENT}(?:/{_SEGMENT})*")
-_FORM: Final = "an address looks like registry.example.com/team/name: a host with an optional port, then lower case"
+_FORM: Final = "use HOST[:PORT]/PATH with a lower-case path, for example registry.example.com/team/name"
 
 
 def without_user(text: str) -> str:
@@ -40,15 +40,15 @@ class RepositoryPrefix(Struct, frozen=True):
             raise RepositoryAddressError(f"an address of {len(text)} characters is too long; the limit is {MAX_LENGTH}")
         domain, slash, path = text.partition("/")
         if not _DOMAIN.fullmatch(domain):
-            raise RepositoryAddressError(f"“{without_user(domain)}” is not the domain of a registry", hint=_FORM)
+            raise RepositoryAddressError(f"invalid registry domain “{without_user(domain)}”", hint=_FORM)
         if not slash:
             return cls(domain, "")
         path, separator, reference = path.partition("@" if "@" in path else ":")
         path, *tag = path.split(":", 1)
         if not _PATH.fullmatch(path):
-            raise RepositoryAddressError(f"“{path}” is not the path of a repository", hint=_FORM)
+            raise RepositoryAddressError(f"invalid repository path “{path}”", hint=_FORM)
         if reference or tag or separator == "@":
-            raise RepositoryAddressError("a tag or a digest cannot stand in it", hint=_FORM)
+            raise RepositoryAddressError("the address must not include a tag or digest", hint=_FORM)
         return cls(domain, path)
 
     def matched_segments(self, domain: str, repository: str) -> int | None:

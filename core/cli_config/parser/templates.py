@@ -27,7 +27,7 @@ _PIECE: Final = LatePattern(
 )
 _ROOT: Final = LatePattern(r"\$\{~?[ \t\n]*(?P<name>[^\W\d][\w-]*)[ \t\n]*(?P<next>.?)")
 _EXAMPLE: Final = {"hostname": "example.com", "namespace": "example-namespace", "type": "example-type"}
-_ALL: Final = "only hostname, namespace and type are available"
+_ALL: Final = "only `hostname`, `namespace` and `type` are available"
 _SELECTS: Final = {
     "hostname": "selects exactly one host",
     "namespace": "selects exactly one namespace",
@@ -64,8 +64,8 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
         """
         if self.unsupported:
             raise InputError(
-                f"the repository template {self.text} cannot be expanded: {self.unsupported}",
-                hint=Hint("name the repository yourself: --source oci://REGISTRY/REPOSITORY", Action.ADD_OCI_SOURCE),
+                f"cannot expand the repository template {self.text}: {self.unsupported}",
+                hint=Hint("specify the repository with `--source oci://REGISTRY/REPOSITORY`", Action.ADD_OCI_SOURCE),
             )
         values = {"hostname": address.hostname.ascii, "namespace": address.namespace, "type": address.type}
         text = self._filled(values)
@@ -73,12 +73,12 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
             repository = RepositoryPrefix.parse(text)
         except RepositoryAddressError as error:
             raise InputError(
-                f"the repository template {self.text} makes “{text}” for {address}, which is no address:"
-                f" {error.message}",
-                hint="leave the provider out of this mirror with exclude",
+                f"the repository template {self.text} expands to the invalid address “{text}” for {address}: "
+                f"{error.message}",
+                hint=f"add {address} to this mirror's `exclude` list",
             ) from error
         if not repository.path:
-            raise InputError(f"the repository template {self.text} names a registry and no repository in it")
+            raise InputError(f"the repository template {self.text} has no repository path after the registry")
         return repository
 
     def _filled(self, values: dict[str, str]) -> str:
@@ -90,11 +90,11 @@ class RepositoryTemplate(Struct, frozen=True, kw_only=True):
         for name in SYMBOLS:
             literals = {getattr(pattern, name) for pattern in patterns} - {WILDCARD}
             if name not in self.symbols and len(literals) != 1:
-                raise TemplateProblem(f"it must refer to ${{{name}}} unless “include” {_SELECTS[name]}")
+                raise TemplateProblem(f"it must use ${{{name}}} unless `include` {_SELECTS[name]}")
         try:
             RepositoryPrefix.parse(self._filled(_EXAMPLE))
         except RepositoryAddressError as error:
-            raise TemplateProblem(f"it must make an address of a registry and a repository: {error.message}") from error
+            raise TemplateProblem(f"it must expand to REGISTRY/REPOSITORY: {error.message}") from error
 
 
 def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> RepositoryTemplate:
@@ -124,7 +124,7 @@ def parse_template(text: str, *, include: Sequence[ProviderPattern] | None) -> R
 
 def _available(name: str) -> str:
     if name not in SYMBOLS:
-        raise TemplateProblem(f"the symbol “{name}” is not available; {_ALL}")
+        raise TemplateProblem(f"unknown variable “{name}”; {_ALL}")
     return name
 
 
@@ -132,8 +132,8 @@ def _other(text: str, start: int) -> str:
     """Return why an expression is unsupported. Raises TemplateProblem if OpenTofu would certainly reject it."""
     if root := _ROOT.match(text, start):
         if root["next"] == "(":
-            raise TemplateProblem(f"functions such as “{root['name']}” may not be called in it")
+            raise TemplateProblem(f"function calls such as “{root['name']}” are not allowed")
         _available(root["name"])
     if "}" not in text[start:]:
-        raise TemplateProblem("an expression in it begins with ${ or %{ and never ends")
-    return "Lockwarden reads ${hostname}, ${namespace} and ${type} in it, and no other expressions"
+        raise TemplateProblem("unclosed ${ or %{ expression")
+    return "Lockwarden supports only ${hostname}, ${namespace} and ${type}"

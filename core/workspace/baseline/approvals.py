@@ -130,10 +130,13 @@ def _replayed(
         readings.serials[cache_key] = max(_signed_serials(ground, history, policy, now), default=0), is_complete
     highest, is_complete = readings.serials[cache_key]
     if not highest and not is_complete:
-        return "", f"whether {ground.base} has had a newer file is not known, since its history is not all here"
+        return "", f"cannot check whether {ground.base} had a newer approvals file because its history is incomplete"
     if disk.approvals.serial > highest:
         return "", ""
-    return f"its serial number {disk.approvals.serial} is not higher than {highest}, which {ground.base} has had", ""
+    return (
+        f"its serial number {disk.approvals.serial} is not higher than {highest}, the highest in the history of "
+        f"{ground.base}"
+    ), ""
 
 
 def _signed_serials(ground: Ground, past: Iterable[Commit], policy: Policy, now: datetime) -> Iterator[int]:

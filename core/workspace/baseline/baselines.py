@@ -77,9 +77,9 @@ class Ground(Struct, frozen=True, kw_only=True):
         except UnknownRevisionError as error:
             display_path = reveal(os.fsdecode(place))
             raise UnknownRevisionError(
-                f"{self.called(revision)} has the submodule {display_path} at {id_[:12]}, which is not in this clone of it",
+                f"{self.called(revision)} pins the submodule {display_path} to {id_[:12]}, which has not been fetched",
                 code=error.code,
-                hint=f"fetch it first: git -C {shlex.quote(display_path)} fetch origin {id_}",
+                hint=f"run `git -C {shlex.quote(display_path)} fetch origin {id_}`",
             ) from error
 
     def moved_from(self, inner: Repository) -> tuple[bytes, Commit | None]:

@@ -100,8 +100,8 @@ def _refuse_list_in_reach(disk: StandardsOnDisk, ground: Ground) -> None:
         and way_of(policy_file.path.parent / name, ground.repository.root).enters
     ):
         raise InputError(
-            f"{policy_file.name} names the list of allowed signers {name}, which lies in the working tree under review",
-            hint="keep the list outside of it, beside the policy",
+            f"{policy_file.name} uses the allowed signers file {name}, which the change under review can modify",
+            hint="move the file outside the working tree, next to the policy",
         )
 
 
@@ -120,7 +120,7 @@ def _policies(
     if named is not None:
         files = named_at(grounds, named_from(directory, named[0]))
         if not files:
-            raise not_there(*named, where=f" at {grounds[0].base}, which counts for what a change can reach")
+            raise not_there(*named, where=f" in the base revision {grounds[0].base}")
         current_path_versions = frozenset(file.place for file in files)
     else:
         base_policies = governing(grounds, lock_file)
@@ -146,9 +146,9 @@ def _not_judged_by(unreadable: Iterable[InputError], ground: Ground) -> Iterator
         yield Problem(
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
             severity=Severity.WARNING,
-            message=f"nothing is judged by what {ground.base} has here, and what it asks for is not known: {error}",
-            hint="repair it in a change of its own, which can end with nothing better than this; whoever may merge it"
-            " without a green check looks at it as at a first policy, and every other branch then takes it in",
+            message=f"a policy or approvals file in {ground.base} is unreadable and was not applied: {error}",
+            hint="fix the file in a separate change. That change cannot pass this check, so a maintainer must "
+            "review it like a new policy and merge it manually. Then update the other branches",
         )
 
 
@@ -163,16 +163,17 @@ def _told(proposed: bool, now: str, before: str, what: str, ground: Ground) -> I
     if not now:
         verb, name = "removes", before
     else:
-        verb, name = ("changes" if before else "adds"), now
+        verb, name = ("modifies" if before else "adds"), now
     yield Problem(
         code=_PROPOSED[what],
         severity=Severity.NOTE,
-        message=f"this change {verb} {_NAMES[what]} {name}; what counts here is what {ground.base} has",
-        hint="it counts once the base has it",
+        message=f"this change {verb} {_NAMES[what]} {name}, which has no effect on this check because the base "
+        f"revision {ground.base} applies",
+        hint="merge the change into the base branch for it to take effect",
     )
 
 
-_NAMES = {"policy": "the policy", "approvals": "the approvals"}
+_NAMES = {"policy": "the policy", "approvals": "the approvals file"}
 _PROPOSED = {"policy": ProblemCode.POLICY_PROPOSED, "approvals": ProblemCode.APPROVALS_PROPOSED}
 
 
@@ -181,6 +182,7 @@ def _taken(taken: bool, own: Approvals, policy: Policy) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.APPROVALS_CHANGED,
             severity=Severity.WARNING,
-            message=f"{own.path or APPROVALS_FILE} changes with it, and {policy.path} lets that count",
-            hint="read who approved what; a record counts for exactly the hashes that it names",
+            message=f"this change modifies {own.path or APPROVALS_FILE}, and {policy.path} allows a change to add "
+            "its own approvals",
+            hint="review each new approval, its author and the hashes that it lists",
         )

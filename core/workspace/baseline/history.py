@@ -170,7 +170,7 @@ def earlier_lock_file(
         return parse(data, path=display_path, second_reader=second_reader, client=client)
     except LockFileError as error:
         raise GitError(
-            f"{display_path} cannot be compared with: {error.message}",
+            f"cannot compare with {display_path}: {error.message}",
             code=ProblemCode.BASE_UNREADABLE,
-            hint="choose a revision at which the lock file was sound",
+            hint="choose a revision in which the lock file is valid",
         ) from error

@@ -105,7 +105,7 @@ def unreadable_at(side: BaseSide) -> Problem:
         code=ProblemCode.BASE_UNREADABLE,
         severity=Severity.WARNING,
         message=side.unreadable,
-        hint="nothing was compared with it: look at all that is locked now as if it were new",
+        hint="review every provider as if it were new, since no comparison was possible",
     )
 
 
@@ -116,9 +116,9 @@ def about_the_file(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cli
             yield Problem(
                 code=ProblemCode.LOCK_FILE_NOT_LOOKED_AT,
                 severity=Severity.WARNING,
-                message=f"{side.unreadable}: neither what it locked nor its policy is known here",
-                hint="compare with that repository by hand: a change that makes files of a submodule can end"
-                " with nothing better than this",
+                message=f"{side.unreadable}. Its previous lock file and policy are unknown",
+                hint="compare with the submodule's repository manually. A change that converts a submodule to "
+                "regular files cannot pass this check",
             )
         elif side.unreadable:
             yield unreadable_at(side)
@@ -126,12 +126,12 @@ def about_the_file(sides: Sequence[BaseSide], lock_file: LockFile, *, given: Cli
             yield Problem(
                 code=ProblemCode.LOCK_FILE_NEW,
                 severity=Severity.NOTE,
-                message=f"there was no such lock file at {side.name}, so every provider is new",
+                message=f"the lock file does not exist in {side.name}, so every provider is new",
             )
         elif side.renamed_from:
             yield Problem(
                 code=ProblemCode.LOCK_FILE_RENAMED,
                 severity=Severity.NOTE,
-                message=f"at {side.name} the lock file was {side.renamed_from}",
+                message=f"the lock file was moved from {side.renamed_from} since {side.name}",
             )
     yield from client_problems(sides, lock_file, given=given)

@@ -119,7 +119,9 @@ def _caller(repository: Repository, commit: str, place: bytes) -> str:
     files = {os.fsdecode(entry.path): entry.id for entry in listed if entry.kind is ObjectKind.FILE}
     for path in sorted(files, key=lambda candidate: (-_shared(candidate, directory), candidate))[:_MOST_CALLERS]:
         try:
-            data = read_object(repository.git, files[path], "blob", limit=_CALLER_BYTES, doing="look for a call")
+            data = read_object(
+                repository.git, files[path], "blob", limit=_CALLER_BYTES, doing="search for module calls"
+            )
             if name not in data:
                 continue
             module = module_of([SourceFile(body=body_of(data, path), override=False, test=False)])

@@ -36,7 +36,9 @@ def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
     path = approvals_path(lock_file, root=root)
     if _is_link(path.parent):
         problem = Diagnostic(
-            line=0, message="its folder is a symbolic link", hint="make a folder of it; a link could lead anywhere"
+            line=0,
+            message="the file's directory is a symlink, which could point outside the repository",
+            hint="replace the symlink with a directory",
         )
         raise ApprovalsError(path=APPROVALS_FILE, diagnostics=(problem,))
     data = read_own_file(path, name=APPROVALS_FILE, limit=MAX_BYTES, error=ApprovalsError)
@@ -79,14 +81,14 @@ def save_approvals(path: Path, data: bytes, *, before: Approvals) -> None:
     directory = path.parent
     if _is_link(directory):
         raise SaveError(
-            f"{directory} is a symbolic link, and nothing is written through it", hint="make a folder of it"
+            f"refusing to write through the symlink {directory}", hint="replace the symlink with a directory"
         )
     try:
         directory.mkdir(exist_ok=True)
     except OSError as error:
         raise SaveError(
-            f"the folder {directory} cannot be made: {reason_of(error)}",
-            hint="check what is there, and that you may write to the folder around it",
+            f"cannot create the directory {directory}: {reason_of(error)}",
+            hint="check that no file has this name and that the parent directory is writable",
         ) from error
     save_own_file(path, data, expected=before.data if before.path else None)
 

@@ -66,24 +66,24 @@ def approvals_to_sign(path: str, *, serial: int, signer: str, environ: Mapping[s
     before = read_approvals_file(lock_file, root=root)
     if not before.path:
         raise InputError(
-            f"there is nothing to sign: {approvals_file} does not exist",
-            hint="record an approval in the review first, with R or the key that your settings have for it",
+            f"nothing to sign: {approvals_file} does not exist",
+            hint="record an approval in the TUI first (the default key is R)",
         )
     next_serial = max(before.serial, _committed_serial(repository)) + 1
     number = max(next_serial, serial)
     if number > _MOST and serial < number:
         raise InputError(
-            f"{approvals_file} or the last commit of it has the serial number {next_serial - 1}, and few higher ones would be left",
-            hint="whoever wrote it may want that nothing can be signed any more: write the last number that was signed"
-            f" there, or say --serial {number}",
+            f"{approvals_file} or its committed version has the unusually high serial number {next_serial - 1}, which may "
+            "be an attempt to block future signatures",
+            hint=f"restore the last signed serial number, or confirm with `--serial {number}`",
         )
     name = signer or before.signer or _mail(identity(approvals_file.parent.parent, environ))
     signature = approvals_file.with_name(Path(SIGNATURE_FILES[0]).name)
     other_signature = approvals_file.with_name(Path(SIGNATURE_FILES[1]).name)
     if other_signature.exists():
         raise InputError(
-            f"{other_signature} is there, a signature in another form",
-            hint="remove it, or sign with the tool that made it",
+            f"a signature in another format already exists: {other_signature}",
+            hint="remove it, or sign with the tool that created it",
         )
     return ToSign(
         path=approvals_file,

@@ -19,10 +19,10 @@ from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.values.hints import Action, Hint
 
-_INIT: Final = "run tofu init or terraform init to make one, or name a lock file or a folder that has one"
-_LINK: Final = "repair the link, or name the file itself"
-_ACCESS: Final = "check that you may read it"
-_NAME: Final = "name a lock file or the folder that holds it"
+_INIT: Final = "run `terraform init` or `tofu init` to create one, or specify the path of a lock file"
+_LINK: Final = "fix the symlink, or specify the file's real path"
+_ACCESS: Final = "check the read permissions"
+_NAME: Final = "specify a lock file or its directory"
 
 
 _Stamp = tuple[int, int, int, int] | None
@@ -36,7 +36,7 @@ def read(path: Path, second_reader: SecondReader, *, client: Client | None = Non
     try:
         file = file_of(path)
     except OSError as error:
-        raise LockFileError(f"{path} cannot be read: {error.strerror}", path=str(path), hint=_ACCESS) from error
+        raise LockFileError(f"cannot read {path}: {error.strerror}", path=str(path), hint=_ACCESS) from error
     return parse(read_bytes(file), path=str(file), second_reader=second_reader, client=client)
 
 
@@ -52,7 +52,7 @@ def _where_else(path: Path) -> str:
     if nested is None:
         return _INIT
     return Hint(
-        f"there is one below, {nested}: take all below with --recursive (-r), or {_INIT}",
+        f"use `--recursive` to include lock files in subdirectories, such as {nested}. Otherwise, {_INIT}",
         Action.SEARCH_RECURSIVELY,
         path=nested,
         alternative=_INIT,
@@ -73,16 +73,16 @@ def read_bytes(path: Path) -> bytes:
             os.close(descriptor)
     except (FileNotFoundError, NotADirectoryError) as error:
         if path.is_symlink():
-            message, hint = f"{name} is a symbolic link to a file that is not there", _LINK
+            message, hint = f"{name} is a broken symlink", _LINK
         else:
-            message, hint = f"there is no lock file {name}", _where_else(path)
+            message, hint = f"lock file not found: {name}", _where_else(path)
         raise LockFileError(message, path=name, hint=hint) from error
     except OSError as error:
         if error.errno == errno.ELOOP:
-            raise LockFileError(f"{name} is a symbolic link that leads in a circle", path=name, hint=_LINK) from error
-        raise LockFileError(f"{name} cannot be read: {error.strerror}", path=name, hint=_ACCESS) from error
+            raise LockFileError(f"cannot read {name}: too many levels of symlinks", path=name, hint=_LINK) from error
+        raise LockFileError(f"cannot read {name}: {error.strerror}", path=name, hint=_ACCESS) from error
     except ValueError as error:
-        raise LockFileError(f"{name!r} is not a path", path=name, hint=_NAME) from error
+        raise LockFileError(f"invalid path: {name!r}", path=name, hint=_NAME) from error
     refuse_oversize(data, name)
     return data
 

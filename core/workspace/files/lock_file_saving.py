@@ -9,7 +9,7 @@ from lockwarden.core.system.symlinks import leads_out
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError, SaveError
 from lockwarden.core.workspace.files.lock_file_reading import read_bytes
 
-_AGAIN = "read it again and decide anew"
+_AGAIN = "reload the file and make your changes again"
 
 
 def save(path: Path, data: bytes, *, expected: bytes) -> None:
@@ -24,18 +24,20 @@ def save(path: Path, data: bytes, *, expected: bytes) -> None:
         return
     if leads_out(path):
         raise SaveError(
-            f"{path} leads out of the working tree by a symbolic link, so nothing was written",
-            hint=f"name the file itself: {target}",
+            f"refusing to write {path}: a symlink points outside the working tree",
+            hint=f"specify the real path: {target}",
         )
     try:
         with written_beside(target, data, like=target.stat()) as temporary:
             if _unchanged_target(path, expected) != target:
-                raise LockFileChangedError(f"{path} points to another file now, so nothing was written", hint=_AGAIN)
+                raise LockFileChangedError(
+                    f"{path} now points to a different file, so nothing was written", hint=_AGAIN
+                )
             temporary.replace(target)
     except OSError as error:
         raise SaveError(
-            f"{path} could not be written, so the old file is still there: {reason_of(error)}",
-            hint="check that you may write to its folder and that the disk has room",
+            f"cannot write {path}: {reason_of(error)}. The file is unchanged",
+            hint="check the directory's permissions and the free disk space",
         ) from error
     sync_folder(target.parent)
 
@@ -47,8 +49,8 @@ def _unchanged_target(path: Path, expected: bytes) -> Path:
         actual = read_bytes(target)
     except (OSError, RuntimeError, LockFileError) as error:
         raise LockFileChangedError(
-            f"{path} cannot be read any more, so nothing was written: {reason_of(error)}", hint=_AGAIN
+            f"{path} is no longer readable, so nothing was written: {reason_of(error)}", hint=_AGAIN
         ) from error
     if actual != expected:
-        raise LockFileChangedError(f"{path} was changed since it was read, so nothing was written", hint=_AGAIN)
+        raise LockFileChangedError(f"{path} has changed since it was read, so nothing was written", hint=_AGAIN)
     return target

@@ -51,7 +51,8 @@ def named_policy(option: str | None, environ: Mapping[str, str]) -> tuple[str, s
         if text is not None:
             if not text.strip() or "\0" in text:
                 raise InputError(
-                    f"{chosen_by} names no file", hint="name a policy file, or leave it out to have it looked for"
+                    f"{chosen_by} is empty or not a valid path",
+                    hint=f"specify a policy file, or omit {chosen_by} to use the nearest {POLICY_FILE_NAME}",
                 )
             return text, chosen_by
     return None
@@ -149,8 +150,8 @@ def read_named(path: Path, text: str, chosen_by: str, *, in_reach: bool) -> Foun
 
 
 def not_there(text: str, chosen_by: str, where: str = "") -> PolicyError:
-    message = f"there is no such file{where}, and {chosen_by} names it"
-    return PolicyError(path=text, diagnostics=(Diagnostic(line=0, message=message, hint="check its name"),))
+    message = f"the policy file set by {chosen_by} does not exist{where}"
+    return PolicyError(path=text, diagnostics=(Diagnostic(line=0, message=message, hint="check the path"),))
 
 
 def load_policy(found: FoundPolicy, *, known: Iterable[str] = ()) -> Policy:

@@ -25,7 +25,7 @@ def read_gpg_key(data: bytes) -> tuple[KeyValidity, ...]:
     defect, keys = verifier.keys_now(data.decode("utf-8-sig", "replace"))
     if defect:
         raise InputError(
-            f"public_key is not a usable GPG public key: {defect}",
-            hint="Create the file with `gpg --armor --export FINGERPRINT`.",
+            f"`public_key` is not a usable GPG public key: {defect}",
+            hint="create the file with `gpg --armor --export FINGERPRINT`",
         )
     return tuple(part for key in keys for part in key.validity)

@@ -61,15 +61,15 @@ def committed_beside(policy: str, there: Callable[[bytes], bytes | None]) -> Nam
         try:
             data = there(os.fsencode(git_path)) if inside else None
         except GitError as error:
-            raise InputError(f"“{name}” cannot be read at the policy's commit: {error.message}") from error
+            raise InputError(f"cannot read “{name}” from the policy's commit: {error.message}") from error
         if data is None:
-            raise InputError(f"there is no file “{name}” at the policy's commit", hint=_BESIDE)
+            raise InputError(f"“{name}” does not exist in the policy's commit", hint=_BESIDE)
         return _within_limit(data, name)
 
     return read
 
 
-_BESIDE: Final = "its path starts at the policy's folder; commit it together with the policy"
+_BESIDE: Final = "commit the file together with the policy, and use a path relative to the policy's directory"
 
 
 def _read(path: Path, name: str, *, follow_links: bool) -> bytes:
@@ -77,9 +77,11 @@ def _read(path: Path, name: str, *, follow_links: bool) -> bytes:
         data = read_own_file(path, name=name, limit=MAX_BYTES, error=OwnFileError, follow_links=follow_links)
     except OwnFileError as error:
         problem = error.diagnostics[0]
-        raise InputError(f"“{name}” cannot be used: {problem.message}", hint=problem.hint) from error
+        raise InputError(f"cannot use “{name}”: {problem.message}", hint=problem.hint) from error
     if data is None:
-        raise InputError(f"there is no file “{name}”", hint="its path starts at the policy's folder")
+        raise InputError(
+            f"file not found: “{name}”", hint="check the path, which is relative to the policy's directory"
+        )
     return _within_limit(data, name)
 
 

@@ -21,9 +21,9 @@ from lockwarden.core.values.errors import GitError, LockFileError, LockwardenErr
 
 _SECONDS: Final = 10.0
 """Crafted ignore patterns can make `git check-ignore` hang."""
-_LINKS: Final = "links to folders lead out of the tree and were not followed"
-_IGNORED: Final = "lock files that git ignores were left out"
-_MISSING: Final = "lock files that git tracks are not there"
+_LINKS: Final = "symlinks to directories outside the tree were not followed"
+_IGNORED: Final = "lock files ignored by Git were skipped"
+_MISSING: Final = "lock files tracked by Git are missing from the working tree"
 
 
 class Tracking(Struct, frozen=True, kw_only=True):
@@ -95,12 +95,12 @@ class _Search:
         for entry in entries:
             match entry:
                 case UnreadableFolder(path=path, reason=reason):
-                    message = f"{path} cannot be looked into: {reason}"
-                    files.append(LockFileError(message, path=str(path), hint="check what you may read there"))
+                    message = f"cannot list {path}: {reason}"
+                    files.append(LockFileError(message, path=str(path), hint="check the read permissions"))
                 case FoundLockFile(path=path) if path in selected:
                     files.append(str(path))
                 case LinkedFolder(path=path) if not self._leads_inside(path, index):
-                    self._count(1, "link to a folder leads out of the tree and was not followed", _LINKS)
+                    self._count(1, "symlink to a directory outside the tree was not followed", _LINKS)
                 case _:
                     pass
         by_git_path = {
@@ -111,7 +111,7 @@ class _Search:
         if index is not None:
             self._count(
                 len(_tracked_below(self._top, index) - by_git_path.keys()),
-                "lock file that git tracks is not there",
+                "lock file tracked by Git is missing from the working tree",
                 _MISSING,
             )
         return TrackedLockFiles(
@@ -137,11 +137,13 @@ class _Search:
             tracked_paths = {file.path for file in files if index.place(file.path) in index.listed}
             in_caches = [file for file in files if file.cache and file.path not in tracked_paths]
             for file in in_caches:
-                location = f"below {file.cache} that git does not track"
-                self._count(1, f"lock file {location} was left out", f"lock files {location} were left out")
+                location = f"under {file.cache}"
+                self._count(
+                    1, f"untracked lock file {location} was skipped", f"untracked lock files {location} were skipped"
+                )
             untracked = {file.path for file in files if not file.cache} - tracked_paths
             ignored = self._ignored(index.repository, untracked)
-            self._count(len(ignored), "lock file that git ignores was left out", _IGNORED)
+            self._count(len(ignored), "lock file ignored by Git was skipped", _IGNORED)
             selected |= tracked_paths | (untracked - ignored)
         return selected
 
@@ -159,7 +161,9 @@ class _Search:
             repository = self._open_repository(folder)
             entries = {entry.path: entry for entry in tracked(repository.git, is_lock_file)}
         except LockwardenError as error:
-            self._say(f"nothing in {folder} was left out, since git cannot be asked what it tracks: {error.message}")
+            self._say(
+                f"including all lock files in {folder} because the tracked files could not be listed: {error.message}"
+            )
             return None
         return Tracking(repository=repository, listed=entries)
 
@@ -169,7 +173,7 @@ class _Search:
         try:
             return bounded.ignored(paths)
         except GitError as error:
-            self._say(f"nothing was left out for being ignored: {error.message}")
+            self._say(f"Git's ignore rules were not applied: {error.message}")
             return frozenset()
 
     def _leads_inside(self, link: Path, own: Tracking | None) -> bool:
@@ -186,11 +190,11 @@ class _Search:
 
     def _counted(self) -> Iterator[LeftOut]:
         for (singular, plural), count in sorted(self._counts.items()):
-            yield LeftOut(count=count, message=f"one {singular}" if count == 1 else f"{count} {plural}")
+            yield LeftOut(count=count, message=f"1 {singular}" if count == 1 else f"{count} {plural}")
 
     def _nothing(self, ignored: bool) -> LockFileError:
-        location = f"in {self._top} or below it"
-        message = f"all lock files {location} are ignored by git" if ignored else f"there is no lock file {location}"
+        location = f"in {self._top} or its subdirectories"
+        message = f"Git ignores every lock file {location}" if ignored else f"no lock file found {location}"
         if ignored and not any(plural == _IGNORED for _, plural in self._counts):
-            message = f"git tracks no lock file {location}"
-        return LockFileError(message, path=str(self._top), hint="run tofu init or terraform init to make one")
+            message = f"no tracked lock file found {location}"
+        return LockFileError(message, path=str(self._top), hint="run `terraform init` or `tofu init` to create one")

@@ -109,6 +109,6 @@ def _passed_over(searched: SearchedPolicy) -> Iterator[Problem]:
         yield Problem(
             code=ProblemCode.POLICY_OF_ANOTHER_USER,
             severity=Severity.WARNING,
-            message=f"the policy {path} belongs to another user and does not count, so what it asks for is not known",
-            hint=Hint("take it over with chown, or name it: --policy FILE", Action.SELECT_POLICY),
+            message=f"the policy {path} was not enforced because another user owns it",
+            hint=Hint("if you trust the policy, select it with `--policy` or change its owner", Action.SELECT_POLICY),
         )
