@@ -128,8 +128,9 @@ def entry_at(git: Git, commit: str, path: bytes) -> Entry | None:
 def _plain(git: Git, entry: Entry, path: bytes, commit: str) -> bytes:
     operation = _reading(path, commit)
     if entry.kind is not ObjectKind.FILE:
+        kind = "directory" if entry.kind is ObjectKind.FOLDER else entry.kind
         raise GitError(
-            f"git could not {operation}: the path or one of its parents is a {entry.kind}",
+            f"git could not {operation}: the path or one of its parents is a {kind}",
             code="not-a-file",
             hint="commit a regular file at this path, without symlinks",
         )

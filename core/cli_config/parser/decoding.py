@@ -174,7 +174,7 @@ def _integer(text: str) -> int | None:
 def _wrong_type(value: Value, name: str, wanted: str) -> DecodeProblem:
     match value:
         case Literal():
-            actual = str(value.kind)
+            actual = {LiteralKind.TEXT: "string", LiteralKind.BOOL: "boolean"}.get(value.kind, str(value.kind))
         case HclList():
             actual = "list"
         case HclBody():

@@ -73,8 +73,8 @@ def approvals_to_sign(path: str, *, serial: int, signer: str, environ: Mapping[s
     number = max(next_serial, serial)
     if number > _MOST and serial < number:
         raise InputError(
-            f"{approvals_file} or its committed version has the unusually high serial number {next_serial - 1}, which may "
-            "be an attempt to block future signatures",
+            f"{approvals_file} or its committed version has the unusually high serial number {next_serial - 1}, "
+            "which may be an attempt to block future signatures",
             hint=f"restore the last signed serial number, or confirm with `--serial {number}`",
         )
     name = signer or before.signer or _mail(identity(approvals_file.parent.parent, environ))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import shlex
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -110,5 +111,8 @@ def _passed_over(searched: SearchedPolicy) -> Iterator[Problem]:
             code=ProblemCode.POLICY_OF_ANOTHER_USER,
             severity=Severity.WARNING,
             message=f"the policy {path} was not enforced because another user owns it",
-            hint=Hint("if you trust the policy, select it with `--policy` or change its owner", Action.SELECT_POLICY),
+            hint=Hint(
+                f"if you trust the policy, change its owner or use `--policy {shlex.quote(str(path))}`",
+                Action.SELECT_POLICY,
+            ),
         )
