@@ -1,4 +1,4 @@
-"""Fills the metadata files of a registry from a journal. It asks nobody, and doing it again changes no byte."""
+"""Apply a backfill journal to registry metadata files. Idempotent and offline."""
 
 from __future__ import annotations
 
@@ -15,24 +15,21 @@ from lockwarden.core.review.exit_codes import ExitCode, code_for
 from lockwarden.core.values.errors import FileChangedError, LockwardenError, MetadataEditError, MetadataError
 
 _TRIES: Final = 5
-"""How often a file is read anew that somebody else writes at the same time."""
+"""Attempts to update a file that is being modified concurrently."""
 
 
 @dataclass(kw_only=True)
 class Applied:
-    """What was filled in, or would be."""
+    """The changes made, or those that a dry run would make."""
 
     written: list[str] = field(default_factory=list)
-    """The files."""
     targets: int = 0
     withheld: int = 0
     conflicts: list[str] = field(default_factory=list)
     refused: list[LockwardenError] = field(default_factory=list)
-    """Files that were left as they are."""
 
     @property
     def exit_code(self) -> ExitCode:
-        """Unusable input where a file had to be left, findings where values contradict each other."""
         return code_for(unusable=bool(self.refused), objected=bool(self.conflicts))
 
 
@@ -44,11 +41,11 @@ def apply_journal(
     whole_versions: bool = False,
     dry_run: bool = False,
 ) -> Applied:
-    """Fill each file with what the journal has for it, and say what was filled.
+    """Write the journal's hashes and sizes into each metadata file.
 
-    A file that changes meanwhile is read again. One that cannot be edited stays as it is and is among the `refused`.
-    With `whole_versions`, a version is filled only as a whole. `every_target` and `dry_run`: see `filled`; with
-    `dry_run` nothing is written. Raises SaveError when a file cannot be written.
+    A concurrently modified file is re-read. A file that cannot be edited is skipped and reported in `errors`.
+    `whole_versions` skips versions that would remain incomplete. See `fill_metadata` for `every_target`. Raises
+    SaveError if a write fails.
     """
     applied = Applied()
     for file in files:
@@ -68,20 +65,20 @@ def _apply(
     whole_versions: bool,
     dry_run: bool,
 ) -> None:
-    for left in reversed(range(_TRIES)):
+    for attempts_left in reversed(range(_TRIES)):
         data = read_file(file.path)
-        filling = filling_of(read_metadata(data, file.shown), journal, whole_versions=whole_versions)
-        new = data
-        if filling.fills:
-            new = filled(data, filling.fills, path=file.shown, every_target=every_target)
+        fill_plan = filling_of(read_metadata(data, file.shown), journal, whole_versions=whole_versions)
+        updated = data
+        if fill_plan.fills:
+            updated = filled(data, fill_plan.fills, path=file.shown, every_target=every_target)
         try:
-            if new != data and not dry_run:
-                replace_file(file.path, new, expected=data)
+            if updated != data and not dry_run:
+                replace_file(file.path, updated, expected=data)
         except FileChangedError:
-            if not left:
+            if not attempts_left:
                 raise
             continue
-        _note(file, filling, applied)
+        _note(file, fill_plan, applied)
         return
 
 

@@ -1,4 +1,4 @@
-"""The audit of a registry's metadata: each file, all against each other, the lists, the keys, and a sample."""
+"""Audit a registry's metadata files, version blacklist and signing keys, and re-verify a sample of packages."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ _DIFFERS: Final = frozenset({State.CONFLICT, State.CHANGED, State.CORRUPT})
 
 
 class MetadataAudit:
-    """One audit of a folder; its result grows while files are read and the sample is looked at."""
+    """Collects the findings for one registry directory."""
 
     def __init__(self, folder: Path, *, shown: str, now: datetime, sampler: Sampler | None = None) -> None:
-        """`shown` is what people call the folder, `now` is in UTC. Raises InputError when it is no registry's."""
+        """`now` is in UTC. Raises InputError if the directory has no registry metadata."""
         self._folder = folder
         self._shown = shown
         self._now = now
@@ -50,11 +50,11 @@ class MetadataAudit:
         self._own: list[FileProblem] = []
 
     def check(self, verifier: SignatureVerifier | None) -> None:
-        """Read everything and hold it against the rules; nobody is asked. No `verifier`, no look into keys."""
-        across = AcrossFiles()
+        """Run the offline checks. Key contents are inspected only if a `verifier` is given."""
+        cross_checker = AcrossFiles()
         blacklist = _blacklist(self._root)
         for file in self._files:
-            self._check(file, across, blacklist.get(file.provider, ()))
+            self._check(file, cross_checker, blacklist.get(file.provider, ()))
         providers = {metadata_file.provider for metadata_file in self._files if metadata_file.name}
         for path, finding in key_findings(self._root, providers, verifier):
             if path is None:
@@ -68,10 +68,10 @@ class MetadataAudit:
             data = read_file(file.path)
             metadata = read_metadata(data, name)
         except MetadataError as error:
-            unread = FileProblem(
+            problem = FileProblem(
                 code=ProblemCode.METADATA_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint
             )
-            self._add(name, "", [unread])
+            self._add(name, "", [problem])
             return
         self._counts.add(metadata)
         rules = MetadataFile(metadata, namespace=file.namespace, name=file.name, now=self._now)
@@ -83,8 +83,8 @@ class MetadataAudit:
             *across.findings(name, metadata),
         ]
         if findings:
-            words = f"{counted(len(metadata.listed), 'version')}"
-            self._add(name, words, _placed(findings, data, name))
+            summary = f"{counted(len(metadata.listed), 'version')}"
+            self._add(name, summary, _placed(findings, data, name))
         if self._sampler is not None:
             self._sampler.add(name, file.provider, metadata)
 
@@ -94,43 +94,45 @@ class MetadataAudit:
 
     def _name(self, path: Path) -> str:
         if not path.is_relative_to(self._folder):
-            return path.as_posix()  # a key file beside the part of the registry that was named
-        below = path.relative_to(self._folder).as_posix()
-        return f"{self._shown.rstrip('/')}/{below}" if self._shown not in {"", "."} else below
+            return path.as_posix()  # a key file outside the audited subdirectory
+        relative_path = path.relative_to(self._folder).as_posix()
+        return f"{self._shown.rstrip('/')}/{relative_path}" if self._shown not in {"", "."} else relative_path
 
     def add_sample(self, sample: Sequence[Sampled], lines: Mapping[str, JournalLine], seed: str) -> None:
-        """Take in what became of a sample that was fetched again, by keys of packages."""
-        agreeing = differing = 0
-        open_: list[str] = []
-        for each in sample:
-            line = lines.get(package_key(each.url, each.shasum))
+        """Record the results of re-downloading a sample. `lines` is indexed by package key."""
+        matches = mismatches = 0
+        unchecked: list[str] = []
+        for target in sample:
+            line = lines.get(package_key(target.url, target.shasum))
             if line is not None and line.state is State.DONE:
-                agreeing += 1
+                matches += 1
                 continue
-            about = f"{each.subject.version} {each.subject.platform}"
+            label = f"{target.subject.version} {target.subject.platform}"
             if line is not None and line.state in _DIFFERS:
-                differing += 1
+                mismatches += 1
                 finding = MetadataFinding(
                     code=ProblemCode.METADATA_SAMPLE_DIFFERS,
                     severity=Severity.ERROR,
-                    message=f"{about}: fetched again, it is {line.state}: {line.reason}",
+                    message=f"{label}: fetched again, it is {line.state}: {line.reason}",
                     hint="do anew all that was written by the same run as this value",
                 )
-                self._add(each.path, "sampled", [_problem(finding, None)])
+                self._add(target.path, "sampled", [_problem(finding, None)])
             else:
-                why = "it was not looked at" if line is None else f"{line.state}: {line.reason}"
-                open_.append(f"{each.subject.provider} {about}: {why}")
-        self._own += _of_sample(agreeing, differing, open_, seed, 0 if self._sampler is None else self._sampler.total)
+                reason = "it was not looked at" if line is None else f"{line.state}: {line.reason}"
+                unchecked.append(f"{target.subject.provider} {label}: {reason}")
+        self._own += _of_sample(
+            matches, mismatches, unchecked, seed, 0 if self._sampler is None else self._sampler.total
+        )
 
     def result(self) -> RunResult:
-        """All that was found, ready to be told: the registry first, then each file that something is told of."""
+        """Return the registry summary, followed by each file that has findings."""
         counts = self._counts
-        words = (
+        summary = (
             f"{counted(counts.files, 'metadata file')}, {counted(counts.versions, 'version')}"
             f" ({counts.filled_versions:,} filled, {counts.partial_versions:,} partly),"
             f" {counted(counts.targets, 'target')}"
         )
-        files = [FileResult(path=self._shown or ".", problems=tuple(self._own), checked=words)]
+        files = [FileResult(path=self._shown or ".", problems=tuple(self._own), checked=summary)]
         files += (
             FileResult(path=name, problems=tuple(problems), checked=self._checked[name])
             for name, problems in self._problems.items()
@@ -139,32 +141,31 @@ class MetadataAudit:
 
 
 def packages_of(sample: Iterable[Sampled]) -> tuple[PlannedPackage, ...]:
-    """What has to be fetched again for a sample."""
     return tuple(
         PlannedPackage(
-            key=package_key(each.url, each.shasum),
-            url=each.url,
-            shasum=each.shasum,
-            subjects=(each.subject,),
-            claims=((each.h1, each.size),),
-            estimate=each.size,
+            key=package_key(target.url, target.shasum),
+            url=target.url,
+            shasum=target.shasum,
+            subjects=(target.subject,),
+            claims=((target.h1, target.size),),
+            estimate=target.size,
         )
-        for each in sample
+        for target in sample
     )
 
 
 def _of_sample(agreeing: int, differing: int, open_: Sequence[str], seed: str, total: int) -> Iterator[FileProblem]:
-    looked = agreeing + differing
-    if looked:
-        share = most_wrong(differing, looked)
+    checked = agreeing + differing
+    if checked:
+        error_bound = most_wrong(differing, checked)
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLED,
             severity=Severity.NOTE,
-            message=f"{agreeing:,} of {counted(looked, 'package')} that were fetched again, of {total:,} that are"
-            f" filled, are as the metadata says (seed {seed}): with {CONFIDENCE:.0%} confidence at most {share:.2%} of"
+            message=f"{agreeing:,} of {counted(checked, 'package')} that were fetched again, of {total:,} that are"
+            f" filled, are as the metadata says (seed {seed}): with {CONFIDENCE:.0%} confidence at most {error_bound:.2%} of"
             " all are wrong",
         )
-    if not looked and not open_:
+    if not checked and not open_:
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
@@ -182,14 +183,14 @@ def _of_sample(agreeing: int, differing: int, open_: Sequence[str], seed: str, t
 
 
 def _placed(findings: Sequence[MetadataFinding], data: bytes, name: str) -> list[FileProblem]:
-    """The findings as problems with their lines, where the file's lines are known without doubt."""
+    """Convert findings to problems, with line numbers if the file is unambiguous."""
     try:
         spans = spans_of(data, name)
     except MetadataError as error:
-        twice = MetadataFinding(
+        format_finding = MetadataFinding(
             code=ProblemCode.METADATA_FORM, severity=Severity.ERROR, message=error.message, hint=error.hint
         )
-        return [_problem(each, None) for each in (twice, *findings)]
+        return [_problem(finding, None) for finding in (format_finding, *findings)]
     problems = []
     for finding in findings:
         line = None
@@ -207,24 +208,24 @@ def _problem(finding: MetadataFinding, line: int | None) -> FileProblem:
 
 
 def _root(folder: Path, files: Iterable[FoundMetadataFile]) -> Path:
-    """The registry's own folder, also where a part of it was named, or a folder around it."""
+    """Find the registry root, which may be above or below `directory`."""
     first = next((file.path for file in files if file.name), folder)
-    for place in first.parents:
-        if place.name.lower() == "providers":
-            return place.parent
+    for parent in first.parents:
+        if parent.name.lower() == "providers":
+            return parent.parent
     return folder
 
 
 def _blacklist(root: Path) -> Mapping[str, list[str]]:
-    """The versions that must not be added, by provider; a file that is not there lists none. Raises MetadataError."""
+    """Return blacklisted versions by provider. The file is optional. Raises MetadataError if it is invalid."""
     path = root / _BLACKLIST
-    found: defaultdict[str, list[str]] = defaultdict(list)
+    versions: defaultdict[str, list[str]] = defaultdict(list)
     if not os.path.lexists(path):
-        return found
+        return versions
     try:
         document: Any = msgspec.json.decode(read_file(path))
         for entry in document.get("providers") or ():
-            found[f"{entry['namespace']}/{entry['name']}".lower()].append(str(entry["version"]))
+            versions[f"{entry['namespace']}/{entry['name']}".lower()].append(str(entry["version"]))
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, AttributeError, KeyError, TypeError) as error:
         raise MetadataError(f"{path} is not a list of versions that must not be added: {error}") from error
-    return found
+    return versions

@@ -1,4 +1,4 @@
-"""Journals of backfills on disk: one run at a time adds lines, and a killed run loses none of them."""
+"""Append-only backfill journals. Each has a single writer and survives a killed process."""
 
 from __future__ import annotations
 
@@ -20,18 +20,18 @@ from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.errors import GitError, InputError, SaveError, ToolError
 
 _SYNCED_EVERY: Final = 64
-"""Lines that a power cut, not a killed process, can lose; they are computed again."""
+"""Lines between fsync calls. Lines lost in a power failure are recomputed."""
 
 
 def read_journals(paths: Sequence[Path]) -> dict[str, JournalLine]:
-    """What journals say together; one that is not there yet says nothing. Raises MetadataError, InputError."""
+    """Read and merge journals, treating a missing file as empty. Raises MetadataError or InputError."""
     return merged({str(path): read_journal(_bytes(path), str(path)) for path in paths})
 
 
 def clear_scratch(path: Path) -> None:
-    """Remove the packages that a killed run left beside its journal. Nothing that is needed lies there.
+    """Remove the temporary downloads left by a killed run.
 
-    Raises InputError when another run has the journal open, or the folder cannot be emptied.
+    Raises InputError if the journal is in use or the directory cannot be emptied.
     """
     if scratch_of(path).is_dir() and not scratch_of(path).is_symlink():
         with OpenJournal(path) as journal, journal.scratch():
@@ -39,24 +39,24 @@ def clear_scratch(path: Path) -> None:
 
 
 def scratch_of(path: Path) -> Path:
-    """The folder beside a journal where packages lie until they are hashed."""
+    """Return the temporary download directory next to a journal."""
     return path.with_name(f"{path.name}.scratch")
 
 
 def refuse_tracked(path: Path, environ: Mapping[str, str]) -> None:
-    """Raise InputError for a journal that git tracks where it lies: whoever committed it says what is filled in.
+    """Raise InputError if Git tracks the journal, or if that cannot be determined. Blocks.
 
-    It blocks. Where git cannot be asked, it is refused as well.
+    The author of a committed journal would control which hashes are written.
     """
     if not path.is_file():
         return
     hint = "read what it says, and name it with --journal if you mean it, or take it away"
     try:
         repository = find_repository(path, environ)
-        place = None if repository is None else inside(entry_of(path), repository.root)
-        if repository is None or place is None:
+        relative_path = None if repository is None else inside(entry_of(path), repository.root)
+        if repository is None or relative_path is None:
             return
-        if all(each.path != place for each in tracked(repository.git, place.__eq__)):
+        if all(entry.path != relative_path for entry in tracked(repository.git, relative_path.__eq__)):
             return
     except (GitError, ToolError) as error:
         raise InputError(f"nobody knows who wrote the journal {path}: {error.message}", hint=hint) from error
@@ -64,17 +64,16 @@ def refuse_tracked(path: Path, environ: Mapping[str, str]) -> None:
 
 
 def journaled(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
-    """Every line of the journals, in their order, also several of one package.
+    """Return all journal lines in order, including repeated entries for a package.
 
-    Raises MetadataError for damaged journals, and for such as contradict each other. Raises InputError for one that
-    cannot be read or is not there.
+    Raises MetadataError if journals are corrupt or conflict, and InputError if one is missing or unreadable.
     """
     for path in paths:
         if not path.is_file():
             raise InputError(f"there is no journal {path}", hint="--journal names what a backfill has written")
     lines = {str(path): read_journal(_bytes(path), str(path)) for path in paths}
     merged(lines)
-    return tuple(line for each in lines.values() for line in each)
+    return tuple(line for journal_lines in lines.values() for line in journal_lines)
 
 
 def _bytes(path: Path) -> bytes:
@@ -90,17 +89,17 @@ def _bytes(path: Path) -> bytes:
 
 
 class OpenJournal:
-    """A journal that this run alone writes to. Use it in `with`."""
+    """A context manager with exclusive write access to a journal."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
         self.dropped = 0
-        """Bytes of a torn line that a killed run had left at its end."""
+        """Size in bytes of the incomplete last line that was discarded on opening."""
         self._file = -1
         self._unsynced = 0
 
     def __enter__(self) -> Self:
-        """Open it, alone, and drop a torn last line. Raises InputError when that cannot be done."""
+        """Lock the journal and discard an incomplete last line. Raises InputError on failure."""
         flags = os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW | os.O_CLOEXEC
         try:
             self._file = os.open(self.path, flags, 0o644)
@@ -132,7 +131,7 @@ class OpenJournal:
             self._close()
 
     def add(self, line: JournalLine) -> None:
-        """Add a line; once this returns, a killed process does not lose it. Raises SaveError."""
+        """Append a line without buffering, so that it survives a killed process. Raises SaveError."""
         rest = memoryview(written(line))
         try:
             while rest:
@@ -149,25 +148,24 @@ class OpenJournal:
 
     @contextmanager
     def scratch(self) -> Iterator[Path]:
-        """A folder beside the journal for packages that are on their way. What a killed run left there is removed.
+        """Yield an empty download directory next to the journal.
 
-        Raises InputError when it cannot be made, also where a link stands: it came with the files beside it, perhaps,
-        and leads anywhere.
+        Raises InputError if it cannot be created. A symlink is rejected because it may come from an untrusted checkout.
         """
-        folder = scratch_of(self.path)
+        directory = scratch_of(self.path)
         try:
-            if folder.is_dir() and not folder.is_symlink():
-                shutil.rmtree(folder, ignore_errors=True)
-            folder.mkdir(mode=0o700)
+            if directory.is_dir() and not directory.is_symlink():
+                shutil.rmtree(directory, ignore_errors=True)
+            directory.mkdir(mode=0o700)
         except OSError as error:
             raise InputError(
-                f"{folder} cannot be made, where packages lie until they are hashed: {reason_of(error)}",
+                f"{directory} cannot be made, where packages lie until they are hashed: {reason_of(error)}",
                 hint="take away what is there; or --journal names a file in a folder that you may write to",
             ) from error
         try:
-            yield folder.absolute()
+            yield directory.absolute()
         finally:
-            shutil.rmtree(folder, ignore_errors=True)
+            shutil.rmtree(directory, ignore_errors=True)
 
     def _close(self) -> None:
         file, self._file = self._file, -1

@@ -1,4 +1,4 @@
-"""The metadata files of a registry in a folder: found, read, and replaced where they are still what was read."""
+"""Find, read and atomically replace registry metadata files."""
 
 from __future__ import annotations
 
@@ -20,67 +20,65 @@ from lockwarden.core.system.walking import walked
 from lockwarden.core.values.errors import FileChangedError, InputError, MetadataError, SaveError
 
 _HOLDS_FILES: Final = re.compile(r"(?:.*/)?providers(?:/[^/]+){0,3}\Z", re.IGNORECASE | re.DOTALL)
-"""Folders in which metadata files can lie, and places of such files."""
+"""Matches metadata files and the directories that can contain them."""
 
 
 class FoundMetadataFile(Struct, frozen=True, kw_only=True):
-    """One metadata file on disk, or what stands in the place of some and cannot be looked at."""
+    """The path of a metadata file, or of a directory that could not be searched."""
 
     path: Path
     shown: str
-    """As people know it: below the folder that they named."""
     namespace: str = ""
     name: str = ""
-    """Both are empty for a folder that is not looked into: nobody knows what is in it."""
+    """`namespace` and `name` are empty for a directory that could not be searched."""
 
     @property
     def provider(self) -> str:
-        """The provider's address without a host, as published paths have it."""
+        """The lower-case `namespace/name` used in published paths."""
         return f"{self.namespace}/{self.name}".lower()
 
 
 def metadata_files(folder: Path) -> tuple[FoundMetadataFile, ...]:
-    """All metadata files of providers in a registry's folder, or in a part of it, in the order of their paths.
+    """Return the provider metadata files under `directory`, sorted by path.
 
-    Links are not followed. A link in the place of a file, or of a folder of files, and a folder that cannot be looked
-    into are among them: reading one is an error, so that nothing is passed over in silence. Raises InputError when
-    there is none.
+    Symlinks are not followed. They are returned along with unreadable directories, so that reading them reports an
+    error and nothing is skipped silently. Raises InputError if there are no files.
     """
-    found = tuple(_found(folder))
-    if not found:
-        there = "there is no such folder" if not folder.is_dir() else "it has no providers/LETTER/NAMESPACE/NAME.json"
+    files = tuple(_found(folder))
+    if not files:
+        reason = "there is no such folder" if not folder.is_dir() else "it has no providers/LETTER/NAMESPACE/NAME.json"
         raise InputError(
-            f"{folder} is no folder with the metadata of a registry: {there}",
+            f"{folder} is no folder with the metadata of a registry: {reason}",
             hint="name a checkout of a registry's repository, such as that of opentofu/registry",
         )
-    return found
+    return files
 
 
 def _found(folder: Path) -> Iterator[FoundMetadataFile]:
-    closed: list[FoundMetadataFile] = []
+    unreadable: list[FoundMetadataFile] = []
 
-    def note(error: OSError) -> None:
+    def record_error(error: OSError) -> None:
         path = Path(os.fsdecode(error.filename))
-        closed.append(FoundMetadataFile(path=path, shown=str(path)))
+        unreadable.append(FoundMetadataFile(path=path, shown=str(path)))
 
-    for place, folders, names in walked(folder, unread=note):
-        folders.sort()
-        if ".git" in folders:
-            folders.remove(".git")
-        for name in folders:
-            path = Path(place, name)
+    for parent, subdirectories, names in walked(folder, unread=record_error):
+        subdirectories.sort()
+        if ".git" in subdirectories:
+            subdirectories.remove(".git")
+        for name in subdirectories:
+            path = Path(parent, name)
             if os.path.islink(path) and _HOLDS_FILES.match(path.absolute().as_posix()):  # noqa: PTH114 - the method raises
                 yield FoundMetadataFile(path=path, shown=str(path))
         for name in sorted(names):
-            path = Path(place, name)
+            path = Path(parent, name)
             parts = provider_of(path.absolute().as_posix()) if name.lower().endswith(".json") else None
             if parts is not None:
                 yield FoundMetadataFile(path=path, shown=str(path), namespace=parts[0], name=parts[1])
-    yield from closed if folder.is_dir() else ()
+    yield from unreadable if folder.is_dir() else ()
 
 
 def read_file(path: Path) -> bytes:
-    """The bytes of a metadata file. Raises MetadataError."""
+    """Read a metadata file. Raises MetadataError if it is unreadable, too large or a symlink."""
     try:
         with os.fdopen(open_to_read(path, follow=False), "rb") as file:
             data = file.read(MAX_SIZE + 1)
@@ -97,8 +95,9 @@ def read_file(path: Path) -> bytes:
 
 
 def replace_file(path: Path, data: bytes, *, expected: bytes) -> None:
-    """Give the file its new content in one step. Raises FileChangedError where it is not `expected` any more, and
-    SaveError where it cannot be written; the old file is still there then.
+    """Atomically replace a file whose content is still `expected`.
+
+    Raises FileChangedError or SaveError, leaving the existing file intact.
     """
     try:
         with _only_writer(path), written_beside(path, data, like=path.lstat()) as temporary:
@@ -117,18 +116,18 @@ def replace_file(path: Path, data: bytes, *, expected: bytes) -> None:
 
 @contextlib.contextmanager
 def _only_writer(path: Path) -> Iterator[None]:
-    """Meanwhile, no other apply writes to the file's folder; what a killed one left of the file there is removed.
+    """Lock the file's directory and remove temporary files left by a killed run.
 
-    On a disk without locks both are left out.
+    Does nothing on filesystems without locking.
     """
     leftover = re.compile(rf"{re.escape(path.name)}\.[0-9a-f]{{16}}\.tmp")
-    folder = os.open(path.parent, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    directory_fd = os.open(path.parent, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         with contextlib.suppress(OSError):
-            fcntl.flock(folder, fcntl.LOCK_EX)
-            for name in os.listdir(folder):  # noqa: PTH208 - of just the folder that is locked
+            fcntl.flock(directory_fd, fcntl.LOCK_EX)
+            for name in os.listdir(directory_fd):  # noqa: PTH208 - list the locked descriptor
                 if leftover.fullmatch(name):
-                    os.unlink(name, dir_fd=folder)
+                    os.unlink(name, dir_fd=directory_fd)
         yield
     finally:
-        os.close(folder)
+        os.close(directory_fd)

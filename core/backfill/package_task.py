@@ -1,6 +1,6 @@
-"""What becomes of one package of a backfill: a line for the journal, whatever its server does. Nothing else is changed.
+"""Download and hash one backfill package.
 
-So the work may be done anywhere, and twice.
+The only output is a journal line, so the task can be repeated on any machine.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ _PASSING: Final = frozenset({ArchiveFault.NOT_A_FILE, ArchiveFault.STOPPED, Arch
 
 
 class WorkOutcome(Struct, frozen=True, kw_only=True):
-    """How the work ended, with what the bytes are where they are the right ones."""
+    """The result of a download, with archive details if the checksum matched."""
 
     state: State
     reason: str = ""
@@ -54,10 +54,7 @@ async def looked_at(
     run_id: str,
     worker: str,
 ) -> JournalLine:
-    """Fetch one package and hash it; `now` gives seconds since 1970.
-
-    What a server does wrong is no error here: the line says why the package is not known.
-    """
+    """Download and hash a package. Server errors are recorded in the returned line. `now` returns Unix time."""
     started = _moment(now())
     heads: list[AnswerHead] = []
     outcome = await _outcome(http, store, package, heads)
@@ -77,7 +74,7 @@ async def looked_at(
         unpacked=0 if facts is None else facts.unpacked_size,
         dir_entries=0 if facts is None else facts.folders,
         duplicates=0 if facts is None else facts.repeated,
-        oddities=() if facts is None else tuple(str(each.code) for each in facts.oddities),
+        oddities=() if facts is None else tuple(str(anomaly.code) for anomaly in facts.oddities),
         redirects=() if last is None else last.redirects,
         final_host="" if last is None else _host(last.url),
         status=0 if last is None else last.status,
@@ -97,20 +94,20 @@ async def looked_at(
 async def _outcome(
     http: HttpClient, store: PackageStore, package: PlannedPackage, heads: list[AnswerHead]
 ) -> WorkOutcome:
-    wanted = Hash(f"{ZH}:{package.shasum}")
-    work = PackageWork(url=package.url, zh=wanted)
+    expected_zh = Hash(f"{ZH}:{package.shasum}")
+    work = PackageWork(url=package.url, zh=expected_zh)
     for last_try in (False, True):
         try:
             evidence = await package_evidence(http, store, work, keep=False, on_answer=heads.append)
         except SourceError as error:
             last = heads[-1] if heads else None
-            # An address that a redirect gives may expire before it is asked: then the redirect gives another one.
+            # A redirect URL may expire before it is used. Retrying gets a new one.
             if last_try or last is None or not (last.redirects and last.status in _NO_ACCESS and not last.limited):
                 return _failure(error, last)
         else:
-            # A page of errors, or a body that was cut, may be gone the next time.
-            if last_try or evidence.package.zh == wanted:
-                return _of_bytes(evidence.package, wanted, package, heads[-1])
+            # An error page or truncated body may be transient, so retry a mismatch once.
+            if last_try or evidence.package.zh == expected_zh:
+                return _of_bytes(evidence.package, expected_zh, package, heads[-1])
     raise AssertionError("unreachable")
 
 
@@ -139,16 +136,16 @@ def _of_bytes(known: KnownPackage, wanted: Hash, package: PlannedPackage, last: 
         return WorkOutcome(state=state, reason=reason, zh=zh, size=size, facts=facts)
     if facts.h1_archive.text == EMPTY_H1:
         return WorkOutcome(state=State.CORRUPT, reason="it holds no file at all", zh=zh, size=size, facts=facts)
-    differing = "; ".join(_differing(package, facts.h1_archive.text, size))
-    state = State.CONFLICT if differing else State.DONE
-    return WorkOutcome(state=state, reason=differing, zh=zh, size=size, facts=facts)
+    conflicts = "; ".join(_differing(package, facts.h1_archive.text, size))
+    state = State.CONFLICT if conflicts else State.DONE
+    return WorkOutcome(state=state, reason=conflicts, zh=zh, size=size, facts=facts)
 
 
 def _without_h1(known: KnownPackage) -> tuple[State, str]:
     error = known.archive_error
     if error is not None:
         return (State.FAILED if error.code in _PASSING else State.CORRUPT), error.message
-    fatal = [each for each in known.facts.oddities if each.fatal] if known.facts is not None else []
+    fatal = [anomaly for anomaly in known.facts.oddities if anomaly.fatal] if known.facts is not None else []
     state = State.TOO_LARGE if fatal and fatal[0].code in _OUR_LIMITS else State.CORRUPT
     return state, fatal[0].message if fatal else "its content cannot be hashed"
 

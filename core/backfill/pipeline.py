@@ -1,7 +1,7 @@
-"""The bounded pipeline that fetches and hashes packages in this process, for a whole run or for one batch of it.
+"""Download and hash packages in this process with bounded concurrency.
 
-What is begun next is the first package, in the order of the plan, whose host has room and wants to be asked: one host's
-pause holds up nobody else. Memory does not grow with packages: each is a file until it is hashed.
+Packages start in plan order, skipping busy or paused hosts so that one host cannot block the others. Downloads go to
+disk, so memory use does not depend on package size.
 """
 
 from __future__ import annotations
@@ -21,12 +21,10 @@ from lockwarden.core.registry_metadata.plan import PlannedPackage
 
 OnLine = Callable[[JournalLine], None]
 MayBegin = Callable[[PlannedPackage], bool]
-"""Whether one more package may be begun; once it says no, nothing is begun any more."""
+"""Decides whether to start a package. After the first False, no more packages start."""
 
 
 class Pipeline:
-    """An open pipeline."""
-
     def __init__(
         self, http: HttpClient, store: PackageStore, slots: PoliteSlots, settings: WorkSettings, place: WorkRuntime
     ) -> None:
@@ -39,10 +37,10 @@ class Pipeline:
     async def run(
         self, packages: Iterable[PlannedPackage], on_line: OnLine, may_begin: MayBegin = lambda _: True
     ) -> None:
-        """Look at packages. `on_line` is called with the line of each as soon as it is there, in no certain order.
+        """Process packages, calling `on_line` as each one finishes.
 
-        `may_begin` is asked before each; once it says no, no other is begun. A cancellation ends when all temporary
-        files are gone. It raises nothing for what a server does: that is in the line.
+        Stops starting packages once `may_begin` returns False. Cancellation waits for temporary files to be removed.
+        Server errors are recorded in the journal lines, not raised.
         """
         waiting = _Waiting(packages, self.slots, self._settings.hosts.running)
         running: dict[asyncio.Task[JournalLine], str] = {}
@@ -78,23 +76,23 @@ class Pipeline:
 
 
 class _Waiting:
-    """What was not begun yet, by host."""
+    """Pending packages, grouped by host."""
 
     def __init__(self, packages: Iterable[PlannedPackage], slots: PoliteSlots, running: int) -> None:
         self._queues: dict[str, deque[tuple[int, PlannedPackage]]] = {}
-        for place, package in enumerate(packages):
-            self._queues.setdefault(package.host, deque()).append((place, package))
+        for index, package in enumerate(packages):
+            self._queues.setdefault(package.host, deque()).append((index, package))
         self._slots = slots
         self._most = running
         self._running: Counter[str] = Counter()
 
     def next(self, *, alone: bool) -> PlannedPackage | None:
-        """The next package whose host has room; where nothing runs, also one whose host has to be waited for."""
+        """Return the next package whose host has capacity. If the pipeline is idle, fall back to paused hosts."""
         ready = [host for host, queue in self._queues.items() if queue and self._running[host] < self._most]
-        awake = [host for host in ready if self._slots.is_open(host)] or (ready if alone else [])
-        if not awake:
+        available = [host for host in ready if self._slots.is_open(host)] or (ready if alone else [])
+        if not available:
             return None
-        return min(self._queues[host][0] for host in awake)[1]
+        return min(self._queues[host][0] for host in available)[1]
 
     def began(self, host: str) -> None:
         self._queues[host].popleft()
@@ -111,9 +109,9 @@ class _Waiting:
 async def opened_pipeline(
     settings: WorkSettings, place: WorkRuntime, *, paused: Callable[[str, float], None] = lambda _host, _seconds: None
 ) -> AsyncIterator[Pipeline]:
-    """A pipeline until the block ends; no connection and no file is left behind.
+    """Yield a pipeline, and release its connections and files on exit.
 
-    `paused` is told of each host, in comparison form, that wants to be left alone, and for how many seconds.
+    `on_pause` receives the normalised name of each throttling host and the delay in seconds.
     """
     slots = PoliteSlots(limits=settings.hosts, now=place.now, allowed=settings.allowed_hosts, paused=paused)
     client = HttpClient(place.http(settings), now=place.now, transport=place.transport, package_slots=slots)

@@ -1,4 +1,4 @@
-"""The key files of a registry: which cannot be used, which are past their end, which match no provider."""
+"""Check a registry's key files for unusable, expired and unused keys."""
 
 from __future__ import annotations
 
@@ -22,57 +22,62 @@ _LINK = "it is a symbolic link, and was not followed"
 def key_findings(
     root: Path, providers: Collection[str], verifier: SignatureVerifier | None
 ) -> Iterator[tuple[Path | None, MetadataFinding]]:
-    """What is odd about the keys below `keys/`, with the file that it is about, if it is one.
+    """Yield findings about `keys/`, each with the affected file, if any.
 
-    `providers` are `namespace/name` in lower case; without a `verifier` no key is looked into.
+    `providers` are lower-case `namespace/name` strings. Key contents are inspected only if a `verifier` is given.
     """
-    folder = root / "keys"
-    with_keys: set[str] = set()
-    for path, refusal in _places(folder):
-        parts = path.relative_to(folder).parts
-        if refusal:
-            yield path, _found(Severity.ERROR, f"{refusal}: whether it has keys, and whose, is open")
-        if refusal or len(parts) not in {3, 4}:
+    directory = root / "keys"
+    key_owners: set[str] = set()
+    for path, skip_reason in _places(directory):
+        parts = path.relative_to(directory).parts
+        if skip_reason:
+            yield path, _found(Severity.ERROR, f"{skip_reason}: whether it has keys, and whose, is open")
+        if skip_reason or len(parts) not in {3, 4}:
             continue
         owner = "/".join(parts[1:-1]).lower()
-        with_keys.add(owner)
-        if not any(owner in {each, each.partition("/")[0]} for each in map(_owned, providers)):
+        key_owners.add(owner)
+        if not any(owner in {provider, provider.partition("/")[0]} for provider in map(_owned, providers)):
             yield path, _found(Severity.WARNING, "its folder matches no provider, so it is never used")
         if verifier is not None:
-            yield from ((path, each) for each in _of_file(path, verifier))
-    lacking = [each for each in map(_owned, providers) if not {each, each.partition("/")[0]} & with_keys]
-    if lacking:
-        named = ", ".join(sorted(lacking)[:5])
-        more = f" and {len(lacking) - 5} more" if len(lacking) > 5 else ""
+            yield from ((path, finding) for finding in _of_file(path, verifier))
+    without_keys = [
+        provider for provider in map(_owned, providers) if not {provider, provider.partition("/")[0]} & key_owners
+    ]
+    if without_keys:
+        examples = ", ".join(sorted(without_keys)[:5])
+        more = f" and {len(without_keys) - 5} more" if len(without_keys) > 5 else ""
         yield (
             None,
             _found(
-                Severity.NOTE, f"{len(lacking)} providers have no key, so nothing signed speaks of them: {named}{more}"
+                Severity.NOTE,
+                f"{len(without_keys)} providers have no key, so nothing signed speaks of them: {examples}{more}",
             ),
         )
 
 
 def _places(folder: Path) -> Iterator[tuple[Path, str]]:
-    """The files below `keys/` by their paths, and what could be one and is not looked at, with why."""
-    found: list[tuple[Path, str]] = []
+    """Yield sorted paths, each with the reason it must be skipped, or an empty string."""
+    entries: list[tuple[Path, str]] = []
 
-    def note(error: OSError) -> None:
-        found.append((Path(os.fsdecode(error.filename)), f"it cannot be looked into, {reason_of(error)}"))
+    def record_error(error: OSError) -> None:
+        entries.append((Path(os.fsdecode(error.filename)), f"it cannot be looked into, {reason_of(error)}"))
 
     if folder.is_symlink():
-        found.append((folder, _LINK))
-    for place, folders, names in walked(folder, unread=note) if not found and os.path.lexists(folder) else ():
-        for name in (*folders, *names):
-            path = Path(place, name)
+        entries.append((folder, _LINK))
+    for parent, subdirectories, names in (
+        walked(folder, unread=record_error) if not entries and os.path.lexists(folder) else ()
+    ):
+        for name in (*subdirectories, *names):
+            path = Path(parent, name)
             if os.path.islink(path):  # noqa: PTH114 - the method raises
-                found.append((path, _LINK))
+                entries.append((path, _LINK))
             elif os.path.isfile(path):  # noqa: PTH113
-                found.append((path, ""))
-    yield from sorted(found)
+                entries.append((path, ""))
+    yield from sorted(entries)
 
 
 def _owned(provider: str) -> str:
-    """Whose keys a provider has: those of `hashicorp` are the registry's own."""
+    """Map a provider to its key owner. The registry signs `hashicorp` providers with its own keys."""
     namespace, _, name = provider.partition("/")
     return f"{'opentofu' if namespace == 'hashicorp' else namespace}/{name}"
 

@@ -1,4 +1,4 @@
-"""Metadata of a registry that is given out at a URL: one file, or an archive of the registry's repository."""
+"""Download registry metadata, either as a single file or as a repository archive."""
 
 from __future__ import annotations
 
@@ -21,22 +21,21 @@ _OK = 200
 
 
 def is_url(place: str) -> bool:
-    """Whether somebody who names metadata means a URL."""
     return place.lower().startswith(("https://", "http://"))
 
 
 @asynccontextmanager
 async def fetched_metadata(url: str, settings: WorkSettings, place: WorkRuntime) -> AsyncIterator[Path]:
-    """The metadata in a temporary folder until the block ends. Raises InputError when it cannot be had."""
-    with tempfile.TemporaryDirectory(prefix="lockwarden-") as folder:
+    """Yield a temporary directory containing the metadata. Raises InputError if the download fails."""
+    with tempfile.TemporaryDirectory(prefix="lockwarden-") as directory:
         client = HttpClient(place.http(settings), now=place.now, transport=place.transport)
         try:
             async with client as http, PackageStore(None, now=place.now, limits=settings.store_limits) as store:
                 if urlsplit(url).path.lower().endswith(".json"):
-                    await _one_file(http, url, Path(folder))
+                    await _one_file(http, url, Path(directory))
                 else:
                     stored = await download(http, url, store, promised=lambda _: True)
-                    if await store.unpack(stored.zh, Path(folder), kind="") is None:
+                    if await store.unpack(stored.zh, Path(directory), kind="") is None:
                         raise InputError(f"what {redacted(url)} gives is gone from the disk already")
         except (SourceError, ArchiveError) as error:
             raise InputError(
@@ -44,7 +43,7 @@ async def fetched_metadata(url: str, settings: WorkSettings, place: WorkRuntime)
                 hint="name a metadata file, as …/providers/a/acme/widget.json, or a .tar.gz or .zip archive of the"
                 " registry's repository",
             ) from error
-        yield Path(folder)
+        yield Path(directory)
 
 
 async def _one_file(http: HttpClient, url: str, folder: Path) -> None:

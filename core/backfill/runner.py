@@ -1,4 +1,4 @@
-"""One run of a backfill: budgets, progress, and every result in the journal before the next one is looked at."""
+"""Run a backfill within a budget, journalling each result as it arrives."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from lockwarden.core.review.exit_codes import ExitCode, code_for
 
 
 class Engine(Protocol):
-    """Whoever does the work: a pipeline of this process, or a cluster."""
+    """A local pipeline or a cluster."""
 
     async def run(self, packages: Iterable[PlannedPackage], on_line: OnLine, may_begin: MayBegin) -> None:
-        """Look at packages; each that is begun gives one line."""
+        """Process packages, emitting one journal line for each package started."""
         ...
 
 
 class RunBudget(Struct, frozen=True, kw_only=True):
-    """What a run may cost. It ends when the next package would cost more; what is running comes to its end."""
+    """Limits on a run. No package starts if it would exceed them, but running downloads finish."""
 
     packages: int | None = None
     bytes: int | None = None
@@ -34,39 +34,37 @@ class RunBudget(Struct, frozen=True, kw_only=True):
 
 @dataclass(kw_only=True)
 class BackfillProgress:
-    """How far a run is. Times are seconds of one clock, whatever it counts from."""
+    """Progress counters. Times are in seconds, as returned by `clock`."""
 
     plan: Plan
     clock: Callable[[], float]
     began: float
     begun: int = 0
     begun_bytes: int = 0
-    """Of what is running, as estimated."""
+    """Estimated size of the running downloads."""
     states: Counter[State] = field(default_factory=Counter)
     received: int = 0
-    """Bytes of packages that came whole."""
+    """Size of the completed downloads."""
     spent: str = ""
-    """Which budget has ended the run, or the empty string."""
+    """The budget that stopped the run, or an empty string."""
     first_reasons: dict[State, str] = field(default_factory=dict)
 
     @property
     def ended(self) -> int:
-        """Packages whose result is in the journal."""
         return self.states.total()
 
     @property
     def seconds(self) -> float:
-        """Since the run began."""
         return max(self.clock() - self.began, 1e-9)
 
     @property
     def rate(self) -> float:
-        """Packages in a second."""
+        """Packages per second."""
         return self.ended / self.seconds
 
     @property
     def seconds_left(self) -> float | None:
-        """By the bytes that came so far and are expected to come, else by packages; None while nothing is known."""
+        """Time remaining, estimated from bytes or else from package counts. None before the first result."""
         if not self.ended:
             return None
         total = self.plan.estimated_bytes
@@ -76,11 +74,11 @@ class BackfillProgress:
 
     @property
     def exit_code(self) -> ExitCode:
-        """Findings where a person has to see to a package; incomplete while there is more to do."""
-        open_ = any(count for state, count in self.states.items() if not state.final)
+        """Failed if a package needs attention, or incomplete if work remains."""
+        has_retryable = any(count for state, count in self.states.items() if not state.final)
         return code_for(
             objected=any(state.objects for state in self.states if self.states[state]),
-            incomplete=open_ or bool(self.spent) or self.ended < len(self.plan.packages),
+            incomplete=has_retryable or bool(self.spent) or self.ended < len(self.plan.packages),
         )
 
 
@@ -91,10 +89,10 @@ async def run_backfill(
     budget: RunBudget,
     report: Callable[[BackfillProgress], None],
 ) -> None:
-    """Do what is planned, as far as the budget goes.
+    """Execute the plan until it is done or the budget is exhausted.
 
-    Each result is in the journal before `report` hears of it. Raises SaveError when the journal cannot be written, and
-    ToolError when a cluster is lost.
+    Each result is journalled before `report` is called. Raises SaveError if the journal cannot be written, and
+    ToolError if the cluster is lost.
     """
     estimates = {package.key: package.estimate for package in progress.plan.packages}
 
@@ -114,7 +112,7 @@ async def run_backfill(
         progress.first_reasons.setdefault(line.state, f"{line.url}: {line.reason}")
         report(progress)
 
-    progress.began = progress.clock()  # until now it may have waited for workers
+    progress.began = progress.clock()  # exclude time spent waiting for workers
     report(progress)
     await engine.run(progress.plan.packages, on_line, may_begin)
 

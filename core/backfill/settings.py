@@ -1,4 +1,4 @@
-"""How a backfill is to be done, as small values for other machines, and what surrounds the work there."""
+"""Serialisable backfill settings and the per-process runtime."""
 
 from __future__ import annotations
 
@@ -22,48 +22,47 @@ GIB: Final = 1024 * 1024 * 1024
 
 
 class WorkSettings(Struct, frozen=True, kw_only=True):
-    """The same for every package of a run. It holds no secret."""
+    """Settings shared by all workers in a run. Contains no secrets."""
 
     run_id: str
     hosts: HostLimits = msgspec.field(default_factory=HostLimits)
     allowed_hosts: frozenset[str] = frozenset()
-    """Hosts in comparison form that may be asked, also by way of a redirect; empty for every host."""
+    """Normalised hosts that may be contacted, including through redirects. Empty allows all hosts."""
     jobs: int = 16
-    """Packages at the same time, whatever their hosts."""
+    """Concurrent downloads across all hosts."""
     retries: int = 3
-    """How often a package is asked for again after a fault that may pass."""
+    """Retries after a transient error."""
     max_package: int = 4 * GIB
-    """Bytes of the largest package."""
+    """Maximum archive size in bytes."""
     max_unpacked: int = ArchiveLimits().unpacked_size
-    """Bytes of what is in it."""
+    """Maximum extracted size in bytes."""
 
     def share(self, parts: int) -> WorkSettings:
-        """The settings of one of `parts` equal workers, which together ask a host no more than one process would."""
+        """Return the settings for one of `parts` workers that share the per-host limits equally."""
         return msgspec.structs.replace(self, hosts=self.hosts.share(parts))
 
     @property
     def store_limits(self) -> StoreLimits:
-        """The limits of a store that only packages of this run pass through."""
         return StoreLimits(package=self.max_package, archive=ArchiveLimits(unpacked_size=self.max_unpacked))
 
 
 class WorkRuntime(Struct, frozen=True, kw_only=True):
-    """What surrounds the work in the process that does it."""
+    """The environment of the process that downloads packages."""
 
     environ: Mapping[str, str]
     now: Callable[[], float]
-    """Seconds since 1970."""
+    """Unix time."""
     worker: str
-    """What the process is called in the journal."""
+    """The worker name recorded in the journal."""
     scratch: Path | None = None
-    """Where packages lie until they are hashed; None for a temporary folder that goes with the work."""
+    """The download directory. None uses a temporary directory."""
     proxies: Callable[[], Mapping[str, str]] = dict
     transport: httpx.AsyncBaseTransport | None = None
-    """Answers instead of the network, when given."""
+    """Replaces the network if set."""
 
     def http(self, settings: WorkSettings) -> HttpSettings:
-        """How to speak to servers; without credentials, whatever the clients' configuration has."""
-        found = HttpSettings.from_environment(
+        """Build the HTTP settings. Credentials from the CLI configuration are never used."""
+        defaults = HttpSettings.from_environment(
             self.environ, user_agent=f"lockwarden/{__version__} (registry backfill)", proxies=self.proxies()
         )
-        return msgspec.structs.replace(found, package_retries=settings.retries, jitter=0.5)
+        return msgspec.structs.replace(defaults, package_retries=settings.retries, jitter=0.5)

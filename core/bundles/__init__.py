@@ -1,1 +1,1 @@
-"""Evidence bundles: what an audit asked and heard, written into one file and answered from it again."""
+"""Record an audit's requests and responses in an evidence bundle, and replay them offline."""

@@ -1,7 +1,7 @@
-"""The file that a bundle is: a tar archive of one JSON document and the documents of servers, by their digests.
+"""The bundle file format: a tar archive with a JSON record and server responses named by digest.
 
-There is one file for each content. What is read has to be, byte for byte, what is written for it: so nothing can hide
-in it, no two readers can disagree about it, and equal evidence is an equal file.
+The encoding is canonical, and a bundle is accepted only if re-encoding it gives the same bytes. This rules out hidden
+content and differences between parsers.
 """
 
 from __future__ import annotations
@@ -19,31 +19,25 @@ from lockwarden.core.bundles.model import Bundle, BundleRecord
 from lockwarden.core.values.errors import ArchiveError, InputError
 
 MAX_SIZE: Final = 64 * 1024 * 1024
-"""Bytes of the whole file. The evidence of a lock file with thirty providers has some megabytes."""
+"""Maximum bundle size in bytes. A lock file with thirty providers needs a few megabytes."""
 MAX_DOCUMENTS: Final = 20_000
-"""Documents of one bundle."""
 MAX_RECORD: Final = 16 * 1024 * 1024
-"""Bytes of the JSON document."""
 _RECORD: Final = "evidence.json"
 _FOLDER: Final = "documents/"
 _BLOCK: Final = 512
-"""Bytes of a block of tar."""
 _END: Final = bytes(2 * _BLOCK)
 _DOCUMENT: Final = re.compile(r"documents/[0-9a-f]{64}\Z")
 _HINT: Final = "make it anew with “lockwarden bundle”, and bring the whole file over"
 _READER: Final = msgspec.json.Decoder(BundleRecord)
-"""Made here, by one thread: msgspec crashes where two threads are the first to read into the same types."""
+"""Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
 class BundleTooLargeError(InputError):
-    """There is more evidence than a bundle may hold."""
+    """The evidence exceeds the bundle size limits."""
 
 
 def written(record: BundleRecord, documents: Mapping[str, bytes]) -> bytes:
-    """The bytes of a bundle; `documents` are the bodies by their SHA-256. Raises BundleTooLargeError.
-
-    Equal evidence gives equal bytes, whenever and wherever it is written.
-    """
+    """Encode a bundle deterministically. `documents` maps SHA-256 digests to bodies. Raises BundleTooLargeError."""
     body = msgspec.json.encode(record, order="deterministic")
     members = [(_RECORD, body), *((_FOLDER + digest, documents[digest]) for digest in sorted(documents))]
     size = len(_END) + sum(_BLOCK + len(content) + -len(content) % _BLOCK for _, content in members)
@@ -73,11 +67,10 @@ def _member(name: str, content: bytes) -> bytes:
 
 
 def read_bundle(data: bytes, name: str) -> Bundle:
-    """Read a bundle; `name` is what sentences call the file.
+    """Parse a bundle. `name` is used in error messages.
 
-    Raises InputError for what is no bundle, is too large, or has one byte more or other than what is written for it.
-
-    That it can be read says nothing about who made it, or whether what it says is true.
+    Raises InputError if the bundle is malformed, too large or not canonical. Parsing does not prove who created the
+    bundle or that its contents are true.
     """
     try:
         members = _members(data)
@@ -85,7 +78,7 @@ def read_bundle(data: bytes, name: str) -> Bundle:
         if body is None:
             raise _UnusableError("it holds no evidence")
         record = _READER.decode(body)
-        documents = {each.removeprefix(_FOLDER): content for each, content in members.items()}
+        documents = {member_name.removeprefix(_FOLDER): content for member_name, content in members.items()}
         _check_documents(record, documents)
         if written(record, documents) != data:
             raise _UnusableError("it is not as it was written")
@@ -93,13 +86,13 @@ def read_bundle(data: bytes, name: str) -> Bundle:
         raise _refused(name, error.message) from error
     except _UnusableError as error:
         raise _refused(name, str(error)) from error
-    except (msgspec.DecodeError, RecursionError, UnicodeError) as error:  # of text that is none it says the last
+    except (msgspec.DecodeError, RecursionError, UnicodeError) as error:  # msgspec raises the last for invalid UTF-8
         raise _refused(name, "what it says cannot be read: it is cut, or another version wrote it") from error
     return Bundle(record=record, documents=documents, digest=hashlib.sha256(data).hexdigest())
 
 
 class _UnusableError(Exception):
-    """The file is no bundle; the text is the end of a sentence."""
+    """The file is not a valid bundle. The message gives the reason."""
 
 
 def _refused(name: str, why: str) -> InputError:
@@ -109,32 +102,31 @@ def _refused(name: str, why: str) -> InputError:
 def _members(data: bytes) -> dict[str, bytes]:
     if len(data) > MAX_SIZE:
         raise _UnusableError(f"it has more than {MAX_SIZE} bytes, which is the limit")
-    found: dict[str, bytes] = {}
+    members: dict[str, bytes] = {}
     for entry, content in members_of(io.BytesIO(data)):
         name = entry.name.decode("ascii", "replace")
-        if entry.kind is not MemberKind.FILE or (name != _RECORD and not _DOCUMENT.match(name)) or name in found:
+        if entry.kind is not MemberKind.FILE or (name != _RECORD and not _DOCUMENT.match(name)) or name in members:
             raise _UnusableError("it holds something that is no evidence")
-        if len(found) > MAX_DOCUMENTS:
+        if len(members) > MAX_DOCUMENTS:
             raise _UnusableError(f"it holds more than {MAX_DOCUMENTS} documents, which is the limit")
-        found[name] = b"".join(content)
-        if name == _RECORD and len(found[name]) > MAX_RECORD:
+        members[name] = b"".join(content)
+        if name == _RECORD and len(members[name]) > MAX_RECORD:
             raise _UnusableError(f"its document has more than {MAX_RECORD} bytes, which is the limit")
-    return found
+    return members
 
 
 def _check_documents(record: BundleRecord, documents: Mapping[str, bytes]) -> None:
-    """Every document is named once by its digest and meant by an answer, and none is missing."""
+    """Check that each document matches its digest, and that none is missing or unreferenced."""
     for digest, content in documents.items():
         if hashlib.sha256(content).hexdigest() != digest:
             raise _UnusableError(f"the document {digest[:12]}… does not have the digest by which it is named")
-    meant = set(bodies_of(record))
-    if meant != set(documents):
+    referenced = set(bodies_of(record))
+    if referenced != set(documents):
         raise _UnusableError("documents are missing in it, or nothing in it means them")
 
 
 def bodies_of(record: BundleRecord) -> Iterable[str]:
-    """The digests of the documents that the answers mean."""
     for document in record.documents:
-        for heard in document.heard:
-            if heard.answer is not None:
-                yield heard.answer.body
+        for outcome in document.heard:
+            if outcome.answer is not None:
+                yield outcome.answer.body

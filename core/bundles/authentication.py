@@ -1,6 +1,6 @@
-"""Who vouches for a bundle: by a detached SSH signature over the whole file, and by a list of who may.
+"""Authenticate a bundle with a detached SSH signature and an allowed signers file.
 
-The signature holds no time, so that the list's windows are judged at the time of the check.
+SSH signatures have no timestamp, so validity periods are checked against the current time.
 """
 
 from __future__ import annotations
@@ -16,66 +16,62 @@ from lockwarden.core.signing.ssh.verification import is_good_ssh, touched
 from lockwarden.core.values.errors import InputError
 
 NAMESPACE: Final = "evidence@lockwarden"
-"""The namespace of such signatures, as ssh-keygen calls it.
-
-A signature over a Git commit, or over approvals, has another namespace and says nothing of evidence.
-"""
+"""The ssh-keygen namespace. Prevents reuse of signatures made for Git commits or approvals."""
 SUFFIX: Final = ".sig"
-"""Where the signature of a file lies: beside it, as ssh-keygen writes it."""
+"""Appended to the bundle's file name, as ssh-keygen does."""
 _SKEW: Final = timedelta(minutes=5)
-"""By how much the clock of whoever recorded may be ahead of ours."""
 UNSIGNED: Final = "nobody has signed it"
 
 
 class Vouching(Struct, frozen=True, kw_only=True):
-    """What is known of who signed a file."""
+    """The result of checking a bundle's signature."""
 
     fingerprint: str = ""
-    """Of the key whose good signature for evidence it is; empty where there is none."""
+    """The key that made a valid signature, or an empty string."""
     signer: str = ""
-    """Whose the list says that the key is; empty where it lets that key not vouch."""
+    """The key's principals in the allowed signers file. Empty if the key is not allowed."""
     doubt: str = UNSIGNED
-    """Why nobody of the list vouches, the end of a sentence; empty where somebody does."""
+    """Empty if an allowed signer signed the bundle."""
 
 
 def vouching_for(
     data: bytes, signature: bytes | None, signers: AllowedSigners | None, *, name: str, now: datetime
 ) -> Vouching:
-    """Who vouches for a file. `signers` is None where nobody was named.
+    """Verify a bundle's signature against `signers`, which is None if none are configured.
 
-    Raises InputError where there is a signature that is none, for another purpose, or not over this file.
+    Raises InputError if the signature is malformed, uses another namespace or does not match the data.
     """
     if signature is None:
         return Vouching()
-    read = read_ssh_signature(signature.decode("ascii", "replace"))
-    if read.namespace != NAMESPACE:
+    parsed = read_ssh_signature(signature.decode("ascii", "replace"))
+    if parsed.namespace != NAMESPACE:
         raise InputError(
-            f"the signature {name}{SUFFIX} is for “{read.namespace[:80]}”, and not for evidence",
+            f"the signature {name}{SUFFIX} is for “{parsed.namespace[:80]}”, and not for evidence",
             hint=f"sign it for {NAMESPACE}: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {name}",
         )
-    if not is_good_ssh(read, data):
+    if not is_good_ssh(parsed, data):
         raise InputError(
             f"the signature {name}{SUFFIX} is not over {name}: one of them was changed, or belongs to something else",
             hint="bring both files over anew from whoever made them",
         )
-    key = read.key.fingerprint
-    if not touched(read):
+    key = parsed.key.fingerprint
+    if not touched(parsed):
         return Vouching(doubt=f"{key} has signed it, and nobody touched the security key that it lies in")
     if signers is None:
         return Vouching(fingerprint=key, doubt=f"{key} has signed it, and you named nobody who may vouch for evidence")
-    lines = [signer for signer in signers.of(read.key) if signer.serves(NAMESPACE)]
-    if not lines:
+    entries = [signer for signer in signers.of(parsed.key) if signer.serves(NAMESPACE)]
+    if not entries:
         return Vouching(
             fingerprint=key, doubt=f"{key} has signed it, whom {signers.path} does not name for {NAMESPACE}"
         )
-    holding = [line for line in lines if not line.begins_later(now) and not line.has_ended(now)]
-    if not holding:
+    valid_entries = [entry for entry in entries if not entry.begins_later(now) and not entry.has_ended(now)]
+    if not valid_entries:
         return Vouching(fingerprint=key, doubt=f"{key} has signed it, whom {signers.path} does not name for this time")
-    return Vouching(fingerprint=key, signer=_named(holding[0]), doubt="")
+    return Vouching(fingerprint=key, signer=_named(valid_entries[0]), doubt="")
 
 
 def in_time(vouching: Vouching, made: datetime, now: datetime, *, max_age: timedelta | None) -> Vouching:
-    """The same, unless the evidence is older than it may be, or claims to be from the future."""
+    """Withdraw trust from a bundle that is too old or dated in the future."""
     if not vouching.fingerprint:
         return vouching
     if made > now + _SKEW:

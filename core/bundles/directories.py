@@ -1,4 +1,4 @@
-"""Folders of packages in a bundle: what was found in them, and what each package is. Where they lay is not told."""
+"""Record and replay local package directories without revealing their absolute paths."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _HINT: Final = "make the evidence anew, with the same options"
 
 
 class RecordingFolder:
-    """A folder that is read, and what is found there written down."""
+    """Wraps a directory reader and records its results."""
 
     def __init__(self, reading: FolderReading, recorder: Recorder, source: str) -> None:
         self.base = reading.base
@@ -41,9 +41,8 @@ class RecordingFolder:
         self._record = recorder.folders.setdefault(source, FolderRecord(source=source, searches=[]))
 
     def search(self, address: ProviderAddress, *, packed: bool) -> LocalProvider:
-        """Search, and write down the names that were found."""
         try:
-            found = self._reading.search(address, packed=packed)
+            provider = self._reading.search(address, packed=packed)
         except SourceError as error:
             record = SearchRecord(address=str(address), packed=packed, error=self._recorder.error_record(error))
             self._record.searches.append(record)
@@ -59,35 +58,33 @@ class RecordingFolder:
                         place=below(self.base, package.path),
                         packed=package.packed,
                     )
-                    for package in found.packages
+                    for package in provider.packages
                 ],
-                folders=[below(self.base, folder) for folder in found.folders],
-                ignored=list(found.ignored),
+                folders=[below(self.base, directory) for directory in provider.folders],
+                ignored=list(provider.ignored),
             )
         )
-        return found
+        return provider
 
     async def archive(self, package: LocalPackage) -> KnownPackage:
-        """Hash a package, and write down what it is."""
-        place = below(self.base, package.path)
+        relative_path = below(self.base, package.path)
         try:
-            known = await self._reading.archive(package)
+            hashed = await self._reading.archive(package)
         except SourceError as error:
-            self._record.archives.append(self._recorder.package_record(place, error))
+            self._record.archives.append(self._recorder.package_record(relative_path, error))
             raise
-        self._record.archives.append(self._recorder.package_record(place, known))
-        return known
+        self._record.archives.append(self._recorder.package_record(relative_path, hashed))
+        return hashed
 
     async def unpacked(self, package: LocalPackage) -> FolderFacts:
-        """Hash a package, and write down what it is."""
-        place = below(self.base, package.path)
+        relative_path = below(self.base, package.path)
         try:
-            facts = await self._reading.unpacked(package)
+            info = await self._reading.unpacked(package)
         except ArchiveError as error:
-            self._record.unpacked.append(UnpackedRecord(place=place, error=self._written(error)))
+            self._record.unpacked.append(UnpackedRecord(place=relative_path, error=self._written(error)))
             raise
-        self._record.unpacked.append(UnpackedRecord(place=place, content=FolderContent.of(facts)))
-        return facts
+        self._record.unpacked.append(UnpackedRecord(place=relative_path, content=FolderContent.of(info)))
+        return info
 
     def _written(self, error: ArchiveError) -> WrittenError:
         roots = self._recorder.roots
@@ -95,10 +92,10 @@ class RecordingFolder:
 
 
 class RecordedFolder:
-    """A folder as it is told; nothing on this machine is looked at. Its places begin with the source's name."""
+    """Replays a recorded directory without disk access. Paths start with the source name."""
 
     def __init__(self, record: FolderRecord) -> None:
-        """Raises InputError, ValueError and OverflowError for what no folder can hold."""
+        """Raises InputError, ValueError or OverflowError if the record is invalid."""
         self.base = Path(record.source)
         self._searches: Mapping[tuple[ProviderAddress, bool], LocalProvider | SourceError] = {
             (ProviderAddress.parse(search_record.address), search_record.packed): self._found(search_record)
@@ -120,32 +117,29 @@ class RecordedFolder:
                 )
                 for package in record.packages
             ),
-            folders=tuple(self.base / folder.lstrip("/") for folder in record.folders),
+            folders=tuple(self.base / directory.lstrip("/") for directory in record.folders),
             ignored=tuple(record.ignored),
         )
 
     def search(self, address: ProviderAddress, *, packed: bool) -> LocalProvider:
-        """What the search found then."""
-        found = self._searches.get((address, packed))
-        if found is None:
+        outcome = self._searches.get((address, packed))
+        if outcome is None:
             raise _missing(f"the search for {address} in {self.base}")
-        return _given(found)
+        return _given(outcome)
 
     async def archive(self, package: LocalPackage) -> KnownPackage:
-        """What the package was."""
-        known = self._archives.get(below(self.base, package.path))
-        if known is None:
+        outcome = self._archives.get(below(self.base, package.path))
+        if outcome is None:
             raise _missing(f"the package {package.path}")
-        return _given(known)
+        return _given(outcome)
 
     async def unpacked(self, package: LocalPackage) -> FolderFacts:
-        """What the package held."""
-        facts = self._unpacked.get(below(self.base, package.path))
-        if facts is None:
+        outcome = self._unpacked.get(below(self.base, package.path))
+        if outcome is None:
             raise ArchiveError("it is not in the evidence", code=ArchiveFault.UNREADABLE, hint=_HINT)
-        if isinstance(facts, ArchiveError):
-            raise facts
-        return facts
+        if isinstance(outcome, ArchiveError):
+            raise outcome
+        return outcome
 
 
 def _given(outcome: _T | SourceError) -> _T:
@@ -155,13 +149,13 @@ def _given(outcome: _T | SourceError) -> _T:
 
 
 def outcome_of(record: PackageRecord) -> KnownPackage | SourceError:
-    """What a record says of a package. Raises ValueError, OverflowError, OSError and InputError."""
+    """Return the recorded package or error. Raises ValueError, OverflowError, OSError or InputError if invalid."""
     if record.error is not None and record.package is None:
         return record.error.error()
-    known = None if record.package is None or record.error is not None else record.package.known()
-    if known is None or not known.zh.usable or known.size < 0:
+    package = None if record.package is None or record.error is not None else record.package.known()
+    if package is None or not package.zh.usable or package.size < 0:
         raise ValueError("a package contradicts itself")
-    return known
+    return package
 
 
 def _unpacked(record: UnpackedRecord) -> FolderFacts | ArchiveError:

@@ -1,7 +1,7 @@
-"""What an evidence bundle says, as the members of its one JSON document, `lockwarden.evidence/1`.
+"""The JSON record of an evidence bundle, `lockwarden.evidence/1`.
 
-All of it is the word of whoever made it. What can be verified again are the signatures over documents that it holds,
-and that the documents have the digests by which they are named.
+The contents are claims by the bundle's creator. Only document digests and the signatures over those documents can be
+verified independently.
 """
 
 from __future__ import annotations
@@ -29,11 +29,11 @@ _KINDS: Final[dict[ErrorKind, type[SourceError]]] = {
 
 
 class _Record(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True, omit_defaults=True):
-    """One part of it."""
+    """Base class for bundle records."""
 
 
 class ErrorRecord(_Record, frozen=True, kw_only=True):
-    """A question that ended with an error."""
+    """A failed request."""
 
     kind: ErrorKind
     stage: Stage
@@ -43,27 +43,26 @@ class ErrorRecord(_Record, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, error: SourceError, message: str, hint: str) -> Self:
-        """The error as it is written. `message` and `hint` replace its own, which may name paths of this machine."""
+        """Record an error. `message` and `hint` replace the originals, which may contain local paths."""
         kind: ErrorKind = "no answer"
         for name, type_ in _KINDS.items():
             kind = name if isinstance(error, type_) else kind
         return cls(kind=kind, stage=error.stage, message=message, hint=str(hint), code=error.code)
 
     def error(self) -> SourceError:
-        """The error again."""
         return _KINDS[self.kind](self.message, stage=self.stage, hint=self.hint, code=self.code)
 
 
 class AnswerRecord(_Record, frozen=True, kw_only=True):
-    """One final answer of a server."""
+    """An HTTP response, after redirects."""
 
     status: int
     url: str
-    """Where it came from in the end: host and path."""
+    """Host and path of the final URL."""
     body: str
-    """SHA-256 of the document as the bundle has it."""
+    """SHA-256 of the stored body."""
     sha256: str
-    """SHA-256 of the body as it came. It differs from `body` where URLs in the document lost their queries."""
+    """SHA-256 of the original body. Differs from `body` if URLs in it were redacted."""
     content_type: str = ""
     headers: dict[str, str] = {}
     redirects: list[str] = []
@@ -72,17 +71,17 @@ class AnswerRecord(_Record, frozen=True, kw_only=True):
 
 
 class HeardRecord(_Record, frozen=True, kw_only=True):
-    """What came of one question: exactly one of `answer` and `error`."""
+    """The outcome of a request. Exactly one of `answer` and `error` is set."""
 
     answer: AnswerRecord | None = None
     error: ErrorRecord | None = None
 
 
 class DocumentRecord(_Record, frozen=True, kw_only=True):
-    """One question for a document, and what came of it each time that it was something else."""
+    """A document request and its successive distinct outcomes."""
 
     url: str
-    """Host and path; a number behind a question mark tells apart what only differed in its query."""
+    """Host and path. A `?N` suffix distinguishes URLs that differed only in their query."""
     method: str = "GET"
     accept: str = ""
     client: str = ""
@@ -90,16 +89,16 @@ class DocumentRecord(_Record, frozen=True, kw_only=True):
 
 
 class PackageRecord(_Record, frozen=True, kw_only=True):
-    """What a package is: exactly one of `package` and `error`."""
+    """The result of hashing an archive. Exactly one of `package` and `error` is set."""
 
     place: str
-    """Host and path of its URL; in a folder, its path below that."""
+    """The URL's host and path, or a path relative to the source directory."""
     package: WrittenPackage | None = None
     error: ErrorRecord | None = None
 
 
 class FolderContent(_Record, frozen=True, kw_only=True):
-    """What an unpacked package holds."""
+    """The hash and file summary of an unpacked package."""
 
     h1: str
     files: int
@@ -108,18 +107,17 @@ class FolderContent(_Record, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, facts: FolderFacts) -> Self:
-        """The facts, written."""
         return cls(h1=facts.h1.value, files=facts.files, size=facts.size, executables=list(facts.executables))
 
     def facts(self) -> FolderFacts:
-        """The facts again. Raises InvalidHashError."""
+        """Decode the record. Raises InvalidHashError."""
         return FolderFacts(
             h1=Hash(f"{H1}:{self.h1}"), files=self.files, size=self.size, executables=tuple(self.executables)
         )
 
 
 class UnpackedRecord(_Record, frozen=True, kw_only=True):
-    """What an unpacked package is: exactly one of `content` and `error`."""
+    """The result of hashing an unpacked package. Exactly one of `content` and `error` is set."""
 
     place: str
     content: FolderContent | None = None
@@ -127,7 +125,7 @@ class UnpackedRecord(_Record, frozen=True, kw_only=True):
 
 
 class FoundRecord(_Record, frozen=True, kw_only=True):
-    """One package that a folder holds, by its name."""
+    """A local package, identified by its file name."""
 
     version: str
     platform: str
@@ -136,7 +134,7 @@ class FoundRecord(_Record, frozen=True, kw_only=True):
 
 
 class SearchRecord(_Record, frozen=True, kw_only=True):
-    """What a search for a provider in a folder found."""
+    """The result of searching a directory for a provider."""
 
     address: str
     packed: bool
@@ -147,7 +145,7 @@ class SearchRecord(_Record, frozen=True, kw_only=True):
 
 
 class FolderRecord(_Record, frozen=True, kw_only=True):
-    """A folder of packages on the machine on which the bundle was made; where it lay is not told."""
+    """A package directory on the recording machine, without its location."""
 
     source: str
     searches: list[SearchRecord]
@@ -156,19 +154,17 @@ class FolderRecord(_Record, frozen=True, kw_only=True):
 
 
 class SourceRecord(_Record, frozen=True, kw_only=True):
-    """One source."""
-
     id: str
     kind: SourceKind
     location: str
     trusted: bool = False
-    """The CLI configuration there let its whole lists count once a package matched."""
+    """Whether the CLI configuration trusted all of the source's hashes once one package matched."""
     repositories: dict[str, str] = {}
-    """Of an OCI mirror: address to repository."""
+    """Maps provider addresses to repositories, for an OCI mirror."""
 
 
 class ReleaseRecord(_Record, frozen=True, kw_only=True):
-    """One release that was audited, and by whom it was served."""
+    """An audited release and its sources."""
 
     address: str
     version: str
@@ -177,14 +173,14 @@ class ReleaseRecord(_Record, frozen=True, kw_only=True):
 
 
 class PlanRecord(_Record, frozen=True, kw_only=True):
-    """The releases of the lock files of one client."""
+    """The releases audited for Terraform or for OpenTofu."""
 
     client: Client
     releases: list[ReleaseRecord]
 
 
 class PlatformsRecord(_Record, frozen=True, kw_only=True):
-    """Which platforms' packages were looked at."""
+    """The platforms selected for the audit."""
 
     wanted: list[str]
     explain: bool = False
@@ -192,28 +188,28 @@ class PlatformsRecord(_Record, frozen=True, kw_only=True):
 
 
 class BundleRecord(_Record, frozen=True, kw_only=True):
-    """The whole document."""
+    """The root of `evidence.json`."""
 
     schema: Literal["lockwarden.evidence/1"]
     tool: str
     made: int
-    """Seconds since 1970."""
+    """Unix time."""
     lock_files: list[str]
-    """SHA-256 of each lock file that it was made for."""
+    """SHA-256 of each audited lock file."""
     platforms: PlatformsRecord
     sources: list[SourceRecord]
     plans: list[PlanRecord]
     services: dict[str, dict[str, str | None]] = {}
-    """By host, what the CLI configuration there said that it offers, so that it was not asked."""
+    """Service discovery overrides from the CLI configuration, by host."""
     services_to_terraform: dict[str, dict[str, str | None]] = {}
-    """The same for hosts of which Terraform reads otherwise what it says."""
+    """Overrides that Terraform interprets differently from OpenTofu."""
     documents: list[DocumentRecord] = []
     packages: list[PackageRecord] = []
     folders: list[FolderRecord] = []
 
 
 class Bundle(Struct, frozen=True, kw_only=True):
-    """A bundle that was read: its document, and the documents of servers by their digests."""
+    """A parsed bundle, with response bodies keyed by digest."""
 
     record: BundleRecord
     documents: dict[str, bytes]
@@ -222,5 +218,5 @@ class Bundle(Struct, frozen=True, kw_only=True):
 
 
 def lock_file_digest(data: bytes) -> str:
-    """How a bundle names a lock file: the SHA-256 of its bytes, in lower-case digits."""
+    """Return the SHA-256 hex digest that identifies a lock file in a bundle."""
     return hashlib.sha256(data).hexdigest()

@@ -1,6 +1,6 @@
-"""Writes down what is asked and heard while an audit runs, and makes the record of it.
+"""Record an audit's requests and responses as an evidence bundle.
 
-Secrets are in memory only, until the record is made: it holds reduced URLs, and no content in which a secret stands.
+Secrets stay in memory. URLs are redacted, and responses that contain a secret are omitted.
 """
 
 from __future__ import annotations
@@ -47,11 +47,10 @@ from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError
 from lockwarden.core.values.problem_codes import ProblemCode
 
 _HEADERS: Final = ("content-length", "docker-content-digest", "link")
-"""Those that some reader of answers looks at, beside the content type."""
+"""The headers that response parsers need, besides the content type."""
 _EXACT: Final = frozenset({Stage.SUMS, Stage.SIGNATURE})
-"""Documents that are worth nothing unless every byte is there: what would have to be taken out of them stays out."""
+"""Redaction would invalidate these documents, so they are omitted if they need it."""
 _MOST: Final = 16
-"""Different answers to one question that are written down."""
 _WITHHELD: Final = "the answer is not in the evidence, since it holds what must not leave the machine that got it"
 
 DocumentOutcome = HttpDocument | SourceError
@@ -60,10 +59,7 @@ _T = TypeVar("_T", bound=msgspec.Struct)
 
 @dataclass
 class Recorder:
-    """Hears what an audit asks and is told, and makes a bundle of it.
-
-    `now` gives the time. `roots` are folders of this machine: no word of the bundle names them.
-    """
+    """Intercepts an audit's requests and builds a bundle. Local paths under `roots` are redacted."""
 
     now: Callable[[], datetime]
     roots: tuple[str, ...] = ()
@@ -78,7 +74,6 @@ class Recorder:
     _secrets: set[str] = field(default_factory=set)
 
     async def document(self, question: DocumentQuestion, ask: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
-        """Ask, and write down what was heard."""
         self._secrets |= question.secrets
         try:
             document = await ask()
@@ -95,7 +90,6 @@ class Recorder:
             outcomes.append(outcome)
 
     async def package(self, url: str, stage: Stage, fetch: Callable[[], Awaitable[KnownPackage]]) -> KnownPackage:  # noqa: ARG002
-        """Find out what a package is, and write it down."""
         try:
             package = await fetch()
         except SourceError as error:
@@ -105,15 +99,14 @@ class Recorder:
         return package
 
     def plan(self, client: Client, release: ReleaseRecord) -> None:
-        """Hear of a release that is to be audited."""
         self._plans.setdefault(client, {})[release.address, release.version] = release
 
     def sent(self, secret: str) -> None:
-        """Note a secret that was sent. A document in which it stands is not recorded."""
+        """Register a credential. Responses that contain it are omitted."""
         self._secrets.add(secret)
 
     def error_record(self, error: SourceError) -> ErrorRecord:
-        """An error as it is written."""
+        """Convert an error to a record, redacting local paths."""
         return ErrorRecord.of(
             error,
             without_places(error.message, self.roots, error.server_message),
@@ -121,18 +114,17 @@ class Recorder:
         )
 
     def package_record(self, place: str, outcome: KnownPackage | SourceError) -> PackageRecord:
-        """What came of looking at a package, as it is written."""
         if isinstance(outcome, SourceError):
             return PackageRecord(place=place, error=self.error_record(outcome))
-        when = outcome.computed_on or self.now().astimezone(UTC)
-        known = KnownPackage(
+        computed_on = outcome.computed_on or self.now().astimezone(UTC)
+        package = KnownPackage(
             zh=outcome.zh,
             size=outcome.size,
             facts=outcome.facts,
             archive_error=outcome.archive_error,
-            computed_on=when,
+            computed_on=computed_on,
         )
-        return PackageRecord(place=place, package=WrittenPackage.of(known))
+        return PackageRecord(place=place, package=WrittenPackage.of(package))
 
     def bundle(
         self,
@@ -142,14 +134,13 @@ class Recorder:
         platforms: PlatformsRecord,
         services: Mapping[Client, Mapping[str, Mapping[str, str | None]]],
     ) -> bytes:
-        """The bytes of a bundle with all that was heard.
+        """Encode everything recorded so far. `lock_files` are the SHA-256 digests of the audited files.
 
-        `lock_files` are SHA-256 of the files that it was made for. Raises BundleTooLargeError, and InputError where the
-        bundle would hold a secret all the same.
+        Raises BundleTooLargeError, or InputError if a secret remains after redaction.
         """
-        asked = {url for url, *_ in self._documents} | set(self._packages)
-        secrets = Secrets({*self._secrets, *(secret for url in asked for secret in secrets_in(url))})
-        names = numbered(self._led_to(asked))
+        urls = {url for url, *_ in self._documents} | set(self._packages)
+        secrets = Secrets({*self._secrets, *(secret for url in urls for secret in secrets_in(url))})
+        names = numbered(self._led_to(urls))
         contents: dict[str, bytes] = {}
         documents = [
             DocumentRecord(
@@ -157,9 +148,9 @@ class Recorder:
                 method=method,
                 accept=accept,
                 client=client,
-                heard=[self._heard(question, outcome, names, secrets, contents) for outcome in outcomes],
+                heard=[self._heard(request, outcome, names, secrets, contents) for outcome in outcomes],
             )
-            for (url, method, accept, client), (question, outcomes) in self._documents.items()
+            for (url, method, accept, client), (request, outcomes) in self._documents.items()
         ]
         packages = [self.package_record(names[url], outcome) for url, outcome in self._packages.items()]
         record = BundleRecord(
@@ -173,18 +164,18 @@ class Recorder:
                 PlanRecord(client=client, releases=[planned[key] for key in sorted(planned)])
                 for client, planned in sorted(self._plans.items())
             ],
-            services=(offered := _written_services(services.get(Client.OPENTOFU, {}))),
+            services=(tofu_services := _written_services(services.get(Client.OPENTOFU, {}))),
             services_to_terraform={
-                host: named
-                for host, named in _written_services(services.get(Client.TERRAFORM, {})).items()
-                if named != offered.get(host)
+                host: host_services
+                for host, host_services in _written_services(services.get(Client.TERRAFORM, {})).items()
+                if host_services != tofu_services.get(host)
             },
             documents=_each_once(documents),
             packages=_each_once(packages),
             folders=[_in_order(self.folders[id_]) for id_ in sorted(self.folders)],
         )
         data = written(record, contents)
-        if secrets.stand_in(data):  # in a name of a source or the like, where nothing can be left out
+        if secrets.stand_in(data):  # for example in a source name, which cannot be omitted
             raise InputError(
                 "the evidence would hold a secret that was sent, so it was not written",
                 hint="take secrets out of the names and addresses of sources",
@@ -192,13 +183,12 @@ class Recorder:
         return data
 
     def _led_to(self, asked: Iterable[str]) -> dict[str, Hashable]:
-        """What each URL led to, in whichever way it was asked."""
-        heard: dict[str, list[Hashable]] = {url: [] for url in asked}
+        by_url: dict[str, list[Hashable]] = {url: [] for url in asked}
         for (url, method, accept, client), (_, outcomes) in self._documents.items():
-            heard[url].append((method, accept, client, tuple(map(_told, outcomes))))
+            by_url[url].append((method, accept, client, tuple(map(_told, outcomes))))
         for url, package in self._packages.items():
-            heard[url].append(str(package) if isinstance(package, SourceError) else package.zh.text)
-        return {url: tuple(sorted(outcomes, key=repr)) for url, outcomes in heard.items()}
+            by_url[url].append(str(package) if isinstance(package, SourceError) else package.zh.text)
+        return {url: tuple(sorted(outcomes, key=repr)) for url, outcomes in by_url.items()}
 
     def _heard(
         self,
@@ -208,32 +198,32 @@ class Recorder:
         secrets: Secrets,
         contents: dict[str, bytes],
     ) -> HeardRecord:
-        """One outcome as it is written; its body goes to `contents`. What holds a secret all the same is withheld."""
+        """Redact an outcome and add its body to `contents`. Omit the outcome if it still contains a secret."""
         if isinstance(outcome, SourceError):
-            heard, body = HeardRecord(error=self.error_record(outcome)), b""
+            record, body = HeardRecord(error=self.error_record(outcome)), b""
         else:
             body = reduced_body(outcome.body, outcome.url, names)
             exact = question.stage in _EXACT or "docker-content-digest" in outcome.headers
             if exact and body != outcome.body:
                 return self._withheld(question)
-            heard = HeardRecord(answer=self._answer(outcome, body, names))
-        if secrets.stand_in(body) or secrets.stand_in(msgspec.json.encode(heard)):
+            record = HeardRecord(answer=self._answer(outcome, body, names))
+        if secrets.stand_in(body) or secrets.stand_in(msgspec.json.encode(record)):
             return self._withheld(question)
-        if heard.answer is not None:
-            contents[heard.answer.body] = body
-        return heard
+        if record.answer is not None:
+            contents[record.answer.body] = body
+        return record
 
     def _answer(self, document: HttpDocument, body: bytes, names: Mapping[str, str]) -> AnswerRecord:
-        kept = {name: document.headers[name] for name in _HEADERS if name in document.headers}
-        if "link" in kept:
-            kept["link"] = _reduced_link(kept["link"], document.url, names)
+        headers = {name: document.headers[name] for name in _HEADERS if name in document.headers}
+        if "link" in headers:
+            headers["link"] = _reduced_link(headers["link"], document.url, names)
         return AnswerRecord(
             status=document.status,
             url=bare(document.url),
             body=hashlib.sha256(body).hexdigest(),
             sha256=document.sha256,
             content_type=document.content_type,
-            headers=kept,
+            headers=headers,
             redirects=[bare(redirect) for redirect in document.redirects],
             credentials_sent=document.credentials_sent,
             said=document.said,
@@ -245,7 +235,7 @@ class Recorder:
 
 
 def _told(outcome: DocumentOutcome) -> tuple[Hashable, ...]:
-    """What makes two answers the same."""
+    """Return the key by which outcomes are deduplicated."""
     if isinstance(outcome, SourceError):
         return type(outcome).__name__, outcome.message, str(outcome.code)
     headers = tuple((name, outcome.headers[name]) for name in _HEADERS if name in outcome.headers)
@@ -254,23 +244,21 @@ def _told(outcome: DocumentOutcome) -> tuple[Hashable, ...]:
 
 def _reduced_link(header: str, base: str, names: Mapping[str, str]) -> str:
     parts = header.split("<")
-    told = [parts[0]]
+    redacted_parts = [parts[0]]
     for part in parts[1:]:
         target, closing, rest = part.partition(">")
-        told.append(f"{reduced_reference(target, base, names)}{closing}{rest}")
-    return "<".join(told)
+        redacted_parts.append(f"{reduced_reference(target, base, names)}{closing}{rest}")
+    return "<".join(redacted_parts)
 
 
 def _written_services(services: Mapping[str, Mapping[str, str | None]]) -> dict[str, dict[str, str | None]]:
-    """What host blocks name, without what could be a secret."""
     return {
-        host: {name: None if url is None else bare(url) for name, url in offered.items()}
-        for host, offered in services.items()
+        host: {name: None if url is None else bare(url) for name, url in urls.items()}
+        for host, urls in services.items()
     }
 
 
 def _each_once(records: list[_T]) -> list[_T]:
-    """The records in the order of what they say, each once."""
     by_content = {msgspec.json.encode(record, order="deterministic"): record for record in records}
     return [by_content[content] for content in sorted(by_content)]
 

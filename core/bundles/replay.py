@@ -1,7 +1,6 @@
-"""Answers the questions of an audit from a bundle. Nobody is ever asked; what is not in it is no answer.
+"""Replay an audit's requests from a bundle, without network access.
 
-Everything here is the word of whoever made the bundle. What an audit makes of it, and verifies of it again, is not
-known here.
+Responses are claims by the bundle's creator. Verifying them is up to the audit.
 """
 
 from __future__ import annotations
@@ -34,35 +33,33 @@ _HINT: Final = "make the evidence anew, with the same options"
 
 
 class Served(Struct, frozen=True, kw_only=True):
-    """By which sources a release was served."""
-
     sources: frozenset[str]
     chain: tuple[str, ...]
 
 
 class ReplayedPlan(Struct, frozen=True, kw_only=True):
-    """What the recorded audit was to look at: its platforms, sources, and who served which release."""
+    """The platforms, sources and releases of a recorded audit."""
 
     platforms: frozenset[Platform]
     explain: bool
     every: bool
     sources: tuple[SourceRecord, ...]
     repositories: Mapping[str, Mapping[ProviderAddress, OciRepository]]
-    """Of each OCI mirror."""
+    """Keyed by OCI mirror ID."""
     served: Mapping[tuple[Client, ProviderAddress, Version], Served]
     services: Mapping[str, Mapping[str, str | None]]
     services_to_terraform: Mapping[str, Mapping[str, str | None]]
 
     @classmethod
     def of(cls, bundle: Bundle) -> Self:
-        """What a bundle says of it. Raises InputError and ValueError for what no audit can be."""
+        """Decode a bundle's plan. Raises InputError or ValueError if it is inconsistent."""
         record = bundle.record
-        known = [source.id for source in record.sources]
+        source_ids = [source.id for source in record.sources]
         planned = [release for plan in record.plans for release in plan.releases]
-        if len(set(known)) != len(known) or not all(known):
+        if len(set(source_ids)) != len(source_ids) or not all(source_ids):
             raise ValueError("two sources with one name, or one without any")
         if not all(
-            set(release_record.chain) <= set(release_record.sources) <= set(known) for release_record in planned
+            set(release_record.chain) <= set(release_record.sources) <= set(source_ids) for release_record in planned
         ):
             raise ValueError("a release that a source serves which is none")
         return cls(
@@ -77,12 +74,15 @@ class ReplayedPlan(Struct, frozen=True, kw_only=True):
         )
 
     def services_to(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
-        """What hosts offer according to the CLI configuration there, as a client reads it."""
+        """Return the recorded service discovery overrides for `client`."""
         return {**self.services, **self.services_to_terraform} if client is Client.TERRAFORM else self.services
 
 
 def _repositories(source: SourceRecord) -> Mapping[ProviderAddress, OciRepository]:
-    return {ProviderAddress.parse(a): OciRepository.parse(r) for a, r in source.repositories.items()}
+    return {
+        ProviderAddress.parse(address): OciRepository.parse(repository)
+        for address, repository in source.repositories.items()
+    }
 
 
 def _served(plan: PlanRecord) -> Callable[[ReleaseRecord], tuple[tuple[Client, ProviderAddress, Version], Served]]:
@@ -94,22 +94,19 @@ def _served(plan: PlanRecord) -> Callable[[ReleaseRecord], tuple[tuple[Client, P
 
 
 class Replayer:
-    """Answers every question from one bundle.
-
-    Where a question was asked several times with different answers, they come again in their order.
-    """
+    """Serves requests from a bundle. A repeated request gets its recorded responses in order."""
 
     replays: Final = True
 
     def __init__(self, bundle: Bundle, name: str) -> None:
-        """`name` is what sentences call the file. Raises InputError where it says what cannot be."""
+        """Raises InputError, mentioning `name`, if the bundle is inconsistent."""
         self.digest = bundle.digest
         self.tool = bundle.record.tool
         self.lock_files = frozenset(bundle.record.lock_files)
         try:
             self.made = datetime.fromtimestamp(bundle.record.made, UTC)
             self.plan = ReplayedPlan.of(bundle)
-            self.folders = {folder.source: RecordedFolder(folder) for folder in bundle.record.folders}
+            self.folders = {record.source: RecordedFolder(record) for record in bundle.record.folders}
             self._packages = {package.place: outcome_of(package) for package in bundle.record.packages}
             self._heard = {
                 (document.url, document.method, document.accept, document.client): _outcomes(document.heard)
@@ -124,23 +121,27 @@ class Replayer:
         self._given: dict[tuple[str, str, str, str], int] = {}
 
     async def document(self, question: DocumentQuestion, ask: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:  # noqa: ARG002
-        """What was heard then. Raises NoAnswerError for a question that was not asked."""
+        """Return the recorded response. Raises NoAnswerError if there is none."""
         key = (plain_url(question.url), question.method, question.accept, question.client)
-        heard = self._heard.get(key)
-        if heard is None:
+        outcomes = self._heard.get(key)
+        if outcomes is None:
             raise _missing(question.url, question.stage)
-        number = self._given.get(key, 0)
-        self._given[key] = min(number + 1, len(heard) - 1)
-        outcome = heard[number]
+        index = self._given.get(key, 0)
+        self._given[key] = min(index + 1, len(outcomes) - 1)
+        outcome = outcomes[index]
         if isinstance(outcome, SourceError):
             raise outcome
         return self._document(outcome, question)
 
     def _document(self, answer: AnswerRecord, question: DocumentQuestion) -> HttpDocument:
         body = self._documents[answer.body]
-        wanted = question.content_types
-        unlike = answer.status == _OK and wanted is not None and media_type(answer.content_type) not in wanted
-        if len(body) > question.limit or unlike:  # no client of ours gave out such an answer
+        accepted_types = question.content_types
+        wrong_type = (
+            answer.status == _OK
+            and accepted_types is not None
+            and media_type(answer.content_type) not in accepted_types
+        )
+        if len(body) > question.limit or wrong_type:  # the HTTP client would have rejected this response
             raise _missing(question.url, question.stage)
         return HttpDocument(
             url=answer.url,
@@ -155,7 +156,7 @@ class Replayer:
         )
 
     async def package(self, url: str, stage: Stage, fetch: Callable[[], Awaitable[KnownPackage]]) -> KnownPackage:  # noqa: ARG002
-        """What the package was. Raises NoAnswerError for one that was not looked at."""
+        """Return the recorded package. Raises NoAnswerError if there is none."""
         outcome = self._packages.get(plain_url(url))
         if outcome is None:
             raise _missing(url, stage)
@@ -164,23 +165,22 @@ class Replayer:
         return outcome
 
     def sent(self, secret: str) -> None:
-        """Nothing is sent."""
+        """Do nothing, since a replay sends no credentials."""
 
 
 def _outcomes(heard: list[HeardRecord]) -> tuple[AnswerRecord | SourceError, ...]:
-    found: list[AnswerRecord | SourceError] = []
+    outcomes: list[AnswerRecord | SourceError] = []
     for record in heard:
         if record.answer is not None and record.error is None and _is_askable(record.answer.url):
-            found.append(record.answer)
+            outcomes.append(record.answer)
         elif record.error is not None and record.answer is None:
-            found.append(record.error.error())
-    if not found or len(found) != len(heard):
+            outcomes.append(record.error.error())
+    if not outcomes or len(outcomes) != len(heard):
         raise ValueError("a question without an answer")
-    return tuple(found)
+    return tuple(outcomes)
 
 
 def _is_askable(text: str) -> bool:
-    """Whether an answer can have come from this URL."""
     try:
         url = readable(text)
         return not objection(url, frozenset({host_of(url)}))

@@ -1,4 +1,4 @@
-"""Accepts what modules are into the module lock: makes the entries, which are looked at before they are written."""
+"""Prepare module lock entries for review, then save them."""
 
 from __future__ import annotations
 
@@ -18,43 +18,43 @@ from lockwarden.core.workspace.context_finder import StandardsFinder
 
 
 class Acceptance(Struct, frozen=True, kw_only=True):
-    """A module lock as it would be written."""
+    """A pending update to the module lock."""
 
     found: FoundLock
-    """What lies there now."""
     entries: tuple[LockedModule, ...]
     after: bytes
 
     @property
     def before(self) -> bytes:
-        """The bytes that lie there now."""
         return b"" if self.found.lock is None else self.found.lock.data
 
 
 def accept_calls(
     listing: ModuleListing, calls: Iterable[ListedCall], finder: StandardsFinder, *, now: datetime
 ) -> Acceptance:
-    """The module lock on disk with these calls as they are today, each source once. It blocks.
+    """Prepare a module lock that records the current state of `calls`, once per source. Blocks.
 
-    Raises InputError for a call that cannot be locked, ModuleLockError and OwnFileEditError.
+    Raises InputError if a call cannot be locked, ModuleLockError or OwnFileEditError.
     """
-    found = find_lock_in(listing.path, finder)
-    by = identity(found.path.parent.parent, finder.environ) or NOBODY
+    current_lock = find_lock_in(listing.path, finder)
+    author = identity(current_lock.path.parent.parent, finder.environ) or NOBODY
     entries: dict[tuple[str, str], LockedModule] = {}
     for listed in calls:
         tree = tree_of(listed)
         revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
-        if why := why_not_locked(listed, tree, revision):
-            raise InputError(f"{listed.call.path}:{listed.call.line} is not locked: " + why, hint="leave it out")
+        if reason := why_not_locked(listed, tree, revision):
+            raise InputError(f"{listed.call.path}:{listed.call.line} is not locked: " + reason, hint="leave it out")
         files = tuple(sorted(tree.items())) if isinstance(tree, Mapping) else ()
         key = (listed.call.source, listed.call.version)
         entries.setdefault(
-            key, LockedModule(source=key[0], version=key[1], revision=revision, files=files, by=by, at=now)
+            key, LockedModule(source=key[0], version=key[1], revision=revision, files=files, by=author, at=now)
         )
-    done = tuple(entries.values())
-    return Acceptance(found=found, entries=done, after=with_modules(found.lock or ModuleLock(), done))
+    accepted = tuple(entries.values())
+    return Acceptance(
+        found=current_lock, entries=accepted, after=with_modules(current_lock.lock or ModuleLock(), accepted)
+    )
 
 
 def save_acceptance(acceptance: Acceptance) -> None:
-    """Write what was looked at. It blocks. Raises FileChangedError and SaveError."""
+    """Write the reviewed module lock. Blocks. Raises FileChangedError or SaveError."""
     save_lock(acceptance.found, acceptance.after)

@@ -1,4 +1,4 @@
-"""Checks the modules of a run: what sources mean today, beside the module lock that counts and what is installed."""
+"""Check module sources and installed copies against the module lock."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _NOBODY: Final = Unresolved(
 
 
 class HeldModules(Struct, frozen=True, kw_only=True):
-    """Module calls beside the module locks that count, before anybody is asked."""
+    """Module calls and their module locks, before any source is queried."""
 
     listings: tuple[ModuleListing, ...]
     locks: tuple[FoundLock, ...]
@@ -51,42 +51,46 @@ def held_modules(
     base: str = "",
     recursive: bool = False,
 ) -> HeldModules:
-    """The root modules of a run, each held against the module lock that counts for it; an absent one has no entries.
+    """Load the root modules and compare each with its module lock, treating a missing lock as empty.
 
-    It blocks, and asks nobody. Raises InputError, ModuleLockError, GitError and ToolError.
+    Blocks, but does not use the network. Raises InputError, ModuleLockError, GitError or ToolError.
     """
-    tops = () if named.lock_files is None or not recursive else named.lock_files or (".",)
+    search_roots = () if named.lock_files is None or not recursive else named.lock_files or (".",)
     listings = root_modules(
-        (each.path for each in loaded),
+        (lock_file.path for lock_file in loaded),
         named.configurations,
-        tops,
+        search_roots,
         runtime.environ,
         finder.opened,
     )
-    lets = {os.path.normpath(os.path.dirname(each.path)): _lets_count(each.standards) for each in loaded}  # noqa: PTH120
-    known: dict[object, FoundLock] = {}
+    self_approval = {
+        os.path.normpath(os.path.dirname(lock_file.path)): _lets_count(lock_file.standards) for lock_file in loaded
+    }  # noqa: PTH120
+    cache: dict[object, FoundLock] = {}
     locks: dict[Path, FoundLock] = {}
-    held = []
+    compared_listings = []
     for listing in listings:
-        found = find_lock_in(listing.path, finder, base=base, counts=lets.get(listing.path, False), known=known)
-        locks[found.path] = found
-        held.append(compared(listing, found.lock or ModuleLock(), found.changes))
-    for folder in named.module_locks:
-        found = find_lock_in(folder, finder, base=base, known=known)
-        locks.setdefault(found.path, found)
-    return HeldModules(listings=tuple(held), locks=tuple(locks.values()))
+        loaded_lock = find_lock_in(
+            listing.path, finder, base=base, counts=self_approval.get(listing.path, False), known=cache
+        )
+        locks[loaded_lock.path] = loaded_lock
+        compared_listings.append(compared(listing, loaded_lock.lock or ModuleLock(), loaded_lock.changes))
+    for directory in named.module_locks:
+        loaded_lock = find_lock_in(directory, finder, base=base, known=cache)
+        locks.setdefault(loaded_lock.path, loaded_lock)
+    return HeldModules(listings=tuple(compared_listings), locks=tuple(locks.values()))
 
 
 def _lets_count(standards: Standards) -> bool:
-    """Whether every policy of the base lets count what the change writes down."""
+    """Return whether every base policy accepts entries added by the change under review."""
     unreadable = any(problem.code is ProblemCode.BASE_STANDARDS_UNREADABLE for problem in standards.problems)
     return not unreadable and standards.policy.lets_changes_approve
 
 
 async def review_modules(held: HeldModules, options: AuditOptions, runtime: Runtime) -> ModuleReview:
-    """Ask what the sources mean today, and hold what a change adds to the module lock against their packages.
+    """Resolve module sources and verify new module lock entries against their packages.
 
-    With `--offline` nobody is asked, and every source that does not name its revision by itself is open.
+    With `--offline`, only sources that specify their own revision are resolved.
     """
     listings = await _resolved(held.listings, options, runtime)
     listings = await check_added_entries(listings, options, runtime)
@@ -95,26 +99,31 @@ async def review_modules(held: HeldModules, options: AuditOptions, runtime: Runt
 
 
 def _review_of(found: FoundLock, called: Iterable[tuple[str, str]]) -> LockReview:
-    known = set(called)
+    called_keys = set(called)
     data = b"" if found.lock is None else found.lock.data
     return LockReview(
         path=os.path.relpath(found.path),
         digest=hashlib.sha256(data).hexdigest() if data else "",
         revision=found.at_base,
         commit=found.commit,
-        changes=tuple(change for key, change in found.changes.items() if key not in known),
+        changes=tuple(change for key, change in found.changes.items() if key not in called_keys),
     )
 
 
 async def _resolved(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[ModuleListing, ...]:
-    own = [replace(listing, calls=tuple(_by_itself(call, listing) for call in listing.calls)) for listing in listings]
+    resolved_locally = [
+        replace(listing, calls=tuple(_by_itself(call, listing) for call in listing.calls)) for listing in listings
+    ]
     if options.offline:
-        return tuple(replace(each, calls=tuple(map(_unasked, each.calls))) for each in own)
-    open_ones = [replace(each, calls=tuple(call for call in each.calls if call.resolution is None)) for each in own]
-    asked = await resolve_modules(open_ones, options, runtime)
-    return tuple(_put_back(listing, answered.calls) for listing, answered in zip(own, asked, strict=True))
+        return tuple(replace(listing, calls=tuple(map(_unasked, listing.calls))) for listing in resolved_locally)
+    pending = [
+        replace(listing, calls=tuple(call for call in listing.calls if call.resolution is None))
+        for listing in resolved_locally
+    ]
+    results = await resolve_modules(pending, options, runtime)
+    return tuple(_put_back(listing, result.calls) for listing, result in zip(resolved_locally, results, strict=True))
 
 
 def _by_itself(listed: ListedCall, listing: ModuleListing) -> ListedCall:
@@ -122,11 +131,11 @@ def _by_itself(listed: ListedCall, listing: ModuleListing) -> ListedCall:
 
 
 def _unasked(listed: ListedCall) -> ListedCall:
-    nothing_to_ask = listed.classified.pinning in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}
-    return listed if nothing_to_ask or isinstance(listed.resolution, Resolved) else replace(listed, resolution=_NOBODY)
+    has_no_remote = listed.classified.pinning in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}
+    return listed if has_no_remote or isinstance(listed.resolution, Resolved) else replace(listed, resolution=_NOBODY)
 
 
 def _put_back(listing: ModuleListing, answered: Iterable[ListedCall]) -> ModuleListing:
-    """The listing with those of its calls that were asked about, in their places."""
-    answers = iter(answered)
-    return replace(listing, calls=tuple(next(answers) if call.resolution is None else call for call in listing.calls))
+    """Replace the listing's unresolved calls with `resolved_calls`, in order."""
+    remaining = iter(answered)
+    return replace(listing, calls=tuple(next(remaining) if call.resolution is None else call for call in listing.calls))

@@ -1,4 +1,4 @@
-"""Holds what is installed, and what a change locks, against the packages of their sources."""
+"""Compare installed modules and new module lock entries with their upstream packages."""
 
 from __future__ import annotations
 
@@ -30,63 +30,68 @@ _Changing: TypeAlias = Callable[[ListedCall, ModuleListing], Awaitable[ListedCal
 _LONGEST: Final = 1024 * 1024
 _COMMIT: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
 _REFERENCE: Final = re.compile(r"refs(?:/[0-9A-Za-z_+-][0-9A-Za-z._+-]*)+")
-"""Names that are no way out of the folder; a rarer one is not looked up."""
+"""Ref names that cannot escape `.git`. Unusual names are not looked up."""
 
 
 async def compare_copies(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[ModuleListing, ...]:
-    """The same listings, resolved ones, in which every installed copy is held against the package of its source."""
+    """Compare each installed module with its upstream package. The listings must already be resolved."""
     async with opened_trees(options, runtime) as trees:
 
-        async def compared(listed: ListedCall, listing: ModuleListing) -> ListedCall:
+        async def compare(listed: ListedCall, listing: ModuleListing) -> ListedCall:
             if listed.installed is not InstalledState.INSTALLED:
                 return listed
             return replace(listed, comparison=await _comparison(listed, listing, trees))
 
-        return await _each_call(listings, compared)
+        return await _each_call(listings, compare)
 
 
 async def _comparison(listed: ListedCall, listing: ModuleListing, trees: PackageTrees) -> CopyComparison:
-    today = listed.resolution
-    if not isinstance(today, Resolved):
-        reason = "what its source means today is not known" if today is None else today.reason
+    resolution = listed.resolution
+    if not isinstance(resolution, Resolved):
+        reason = "what its source means today is not known" if resolution is None else resolution.reason
         return unknown_copy(reason)
     installed = await asyncio.to_thread(tree_of, listed)
     if not isinstance(installed, Mapping):
         return unknown_copy(installed or "nothing is installed")
-    package = await trees.fetch(listed, listing, today.revision, contents=False)
+    package = await trees.fetch(listed, listing, resolution.revision, contents=False)
     if isinstance(package, Unresolved):
         return unknown_copy(package.reason)
     return compared_copy(
         installed,
         package.digests,
-        today=today.revision,
+        today=resolution.revision,
         installed_revision=_revision_of_copy(listed),
         fixed=listed.classified.pinning is Pinning.IMMUTABLE,
     )
 
 
 def _revision_of_copy(listed: ListedCall) -> str:
-    """The revision that an installed copy is known to be of: by a lock that has just its files, or its `.git`."""
-    held = listed.held_against
-    if held is not None and held.entry is not None and held.entry.files and not (held.differences or held.open):
-        return held.entry.revision
+    """Return the revision of a lock entry whose files match the installed copy, or else the commit in `.git`."""
+    comparison = listed.held_against
+    if (
+        comparison is not None
+        and comparison.entry is not None
+        and comparison.entry.files
+        and not (comparison.differences or comparison.open)
+    ):
+        return comparison.entry.revision
     return installed_commit(Path(listed.package))
 
 
 async def check_added_entries(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[ModuleListing, ...]:
-    """The same listings, in which the files of every entry that the change adds are held against its package.
+    """Verify the file hashes of newly added lock entries against the upstream packages.
 
-    What is installed proves nothing here: the change can bring that as well.
+    Installed copies prove nothing here, because the change under review could supply those too.
     """
     if not any(_added(call) for listing in listings for call in listing.calls):
         return tuple(listings)
     async with opened_trees(options, runtime) as trees:
 
-        async def checked(listed: ListedCall, listing: ModuleListing) -> ListedCall:
+        async def check(listed: ListedCall, listing: ModuleListing) -> ListedCall:
             entry = _added(listed)
             if entry is None:
                 return listed
@@ -95,14 +100,14 @@ async def check_added_entries(
             package = await trees.fetch(listed, listing, entry.revision, contents=False)
             if isinstance(package, Unresolved):
                 return replace(listed, locked_files=FilesOfEntry.OPEN)
-            true = not differences_of(package.digests, dict(entry.files))
-            return replace(listed, locked_files=FilesOfEntry.TRUE if true else FilesOfEntry.OTHERS)
+            matches = not differences_of(package.digests, dict(entry.files))
+            return replace(listed, locked_files=FilesOfEntry.TRUE if matches else FilesOfEntry.OTHERS)
 
-        return await _each_call(listings, checked)
+        return await _each_call(listings, check)
 
 
 def _added(listed: ListedCall) -> LockedModule | None:
-    """The entry with files that the change adds for a call."""
+    """Return the call's newly added lock entry, if it lists files."""
     change = listed.lock_change
     if change is None or change.kind is not LockChangeKind.ADDED or not change.entry.files:
         return None
@@ -110,7 +115,7 @@ def _added(listed: ListedCall) -> LockedModule | None:
 
 
 async def _each_call(listings: Sequence[ModuleListing], change: _Changing) -> tuple[ModuleListing, ...]:
-    """The listings with every call as `change` has it; several at a time, in their order."""
+    """Apply `transform` to the calls concurrently, preserving their order."""
     return tuple(
         [
             replace(listing, calls=tuple(await asyncio.gather(*(change(call, listing) for call in listing.calls))))
@@ -120,23 +125,22 @@ async def _each_call(listings: Sequence[ModuleListing], change: _Changing) -> tu
 
 
 def installed_commit(package: Path) -> str:
-    """The commit that is checked out in a package's folder; empty where nothing says so.
+    """Return the commit checked out in `package`, or an empty string. Blocks.
 
-    It is a claim of whoever wrote the folder: what its files are, only their digests tell. It runs nothing, and follows
-    no link. It blocks.
+    This does not prove that the files match the commit. Does not run Git or follow symlinks.
     """
-    folder = package / ".git"
-    if folder.is_symlink():
+    git_directory = package / ".git"
+    if git_directory.is_symlink():
         return ""
-    head = _read(folder / "HEAD").strip()
+    head = _read(git_directory / "HEAD").strip()
     name = head.removeprefix("ref: ")
     if name == head or not _REFERENCE.fullmatch(name) or ".." in name:
         return head if _COMMIT.fullmatch(head) else ""
-    found = _read(folder / name).strip()
-    if not found:
-        lines = (line.split(" ") for line in _read(folder / "packed-refs").splitlines())
-        found = next((parts[0] for parts in lines if parts[1:] == [name]), "")
-    return found if _COMMIT.fullmatch(found) else ""
+    commit = _read(git_directory / name).strip()
+    if not commit:
+        lines = (line.split(" ") for line in _read(git_directory / "packed-refs").splitlines())
+        commit = next((parts[0] for parts in lines if parts[1:] == [name]), "")
+    return commit if _COMMIT.fullmatch(commit) else ""
 
 
 def _read(path: Path) -> str:

@@ -1,4 +1,4 @@
-"""What is new in the packages of calls whose sources mean something else than what was accepted."""
+"""Diff locked module packages against the packages that their sources now resolve to."""
 
 from __future__ import annotations
 
@@ -23,41 +23,40 @@ if TYPE_CHECKING:
 async def diff_packages(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[DiffedCall, ...]:
-    """For every call whose source means something else than what was accepted: the package of then beside today's.
+    """Diff the locked and current package of each source whose revision changed.
 
-    The listings were resolved and held against the module lock. What was accepted is the base's entry where there is a
-    base, and its package is fetched by the revision; where nobody has that any more, the installed copy stands for it
-    if it has just the locked files, and else the digests of the entry alone. Each source comes once.
+    The listings must be resolved and compared with the module lock (the base's, if there is a base). If the locked
+    revision is unavailable, fall back to a matching installed copy, then to the locked digests.
     """
-    from lockwarden.core.module_audit.trees import opened_trees  # the network; a screen asks only what was accepted
+    from lockwarden.core.module_audit.trees import opened_trees  # lazy: imports the network stack
 
-    wanted = {
+    changed_calls = {
         (call.call.source, call.call.version): (call, listing)
         for listing in listings
         for call in listing.calls
         if accepted_of(call) is not None
     }
     async with opened_trees(options, runtime) as trees:
-        return tuple([await diffed(listed, listing, trees) for listed, listing in wanted.values()])
+        return tuple([await diffed(listed, listing, trees) for listed, listing in changed_calls.values()])
 
 
 def accepted_of(listed: ListedCall) -> LockedModule | None:
-    """The entry that a call's source was accepted as, where the source means something else today."""
-    today, held, change = listed.resolution, listed.held_against, listed.lock_change
-    entry = None if held is None else held.entry
+    """Return the call's lock entry if the source now resolves to a different revision."""
+    resolution, comparison, change = listed.resolution, listed.held_against, listed.lock_change
+    entry = None if comparison is None else comparison.entry
     if entry is None and change is not None:
         entry = change.before
-    if not isinstance(today, Resolved) or entry is None or entry.revision in {"", today.revision}:
+    if not isinstance(resolution, Resolved) or entry is None or entry.revision in {"", resolution.revision}:
         return None
     return entry
 
 
 async def diffed(listed: ListedCall, listing: ModuleListing, trees: PackageTrees) -> DiffedCall:
-    """The package that was accepted for a call beside today's. The call is one with an `accepted_of`."""
-    entry, today = accepted_of(listed), listed.resolution
-    assert entry is not None  # noqa: S101 - whoever calls it knows
-    assert isinstance(today, Resolved)  # noqa: S101
-    after = await trees.fetch(listed, listing, today.revision, contents=True)
+    """Diff a call's locked and current package. Requires an entry from `get_outdated_entry`."""
+    entry, resolution = accepted_of(listed), listed.resolution
+    assert entry is not None  # noqa: S101 - checked by the caller
+    assert isinstance(resolution, Resolved)  # noqa: S101
+    after = await trees.fetch(listed, listing, resolution.revision, contents=True)
     if isinstance(after, Unresolved):
         return DiffedCall(listed=listed, diff=after)
     before = await trees.fetch(listed, listing, entry.revision, contents=True)
@@ -67,7 +66,7 @@ async def diffed(listed: ListedCall, listing: ModuleListing, trees: PackageTrees
 
 
 def _without_package(listed: ListedCall, entry: LockedModule) -> PackageTree:
-    """What is known of an accepted package that nobody gives out any more."""
+    """Reconstruct an unavailable package from its lock entry and installed copy."""
     digests = {path: PackageFile(digest=digest) for path, digest in entry.files}
     try:
         installed = tree_in(Path(listed.package), name=f"{entry.revision}, as installed") if listed.package else None

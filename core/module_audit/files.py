@@ -1,6 +1,6 @@
-"""The module calls beside a lock file, as they lie on the disk: what a screen reads, asks, accepts and pins.
+"""The module operations used by the TUI: read, resolve, diff, accept and pin.
 
-What does it is loaded when the calls are looked at: every review that stays with its lock file opens without it.
+Imports are lazy so that reviews that never open the modules screen start faster.
 """
 
 from __future__ import annotations
@@ -27,18 +27,18 @@ if TYPE_CHECKING:
 
 
 class FoundModules(Struct, frozen=True, kw_only=True):
-    """The calls of one configuration, and the module lock that they are held against."""
+    """The module calls of one configuration and its module lock."""
 
     listing: ModuleListing
     lock: FoundLock
 
 
 class ModuleFilesOnDisk:
-    """Everything but `resolved` and `diffed` blocks, and raises LockwardenError."""
+    """Module operations on the working tree. Synchronous methods block and raise LockwardenError."""
 
     def __init__(self, options: AuditOptions, runtime: Runtime) -> None:
         self.report: Report = ignore
-        """Hears which servers are asked; whoever shows that sets it."""
+        """The progress callback, set by the caller."""
         self._options, self._place = options, replace(runtime, report=self._tell)
         self._finder = StandardsFinder(
             environ=runtime.environ, directory=Path.cwd(), now=runtime.now, second_reader=runtime.second_reader
@@ -48,26 +48,26 @@ class ModuleFilesOnDisk:
         self.report(event)
 
     def read(self, folder: Path, *, base: str) -> FoundModules:
-        """The calls of the root module in a folder, held against the module lock that counts with a base."""
+        """List a root module's calls and compare them with the module lock that applies for `base`."""
         from lockwarden.core.module_audit.listing import list_modules
         from lockwarden.core.module_audit.lock_store import compared, find_lock_in
         from lockwarden.core.modules.model.module_lock import ModuleLock
 
         (listing,) = list_modules([str(folder)], self._place.environ)
-        found = find_lock_in(listing.path, self._finder, base=base)
-        if found.lock is not None or found.changes:
-            listing = compared(listing, found.lock or ModuleLock(), found.changes)
-        return FoundModules(listing=listing, lock=found)
+        loaded_lock = find_lock_in(listing.path, self._finder, base=base)
+        if loaded_lock.lock is not None or loaded_lock.changes:
+            listing = compared(listing, loaded_lock.lock or ModuleLock(), loaded_lock.changes)
+        return FoundModules(listing=listing, lock=loaded_lock)
 
     async def resolved(self, listing: ModuleListing, told: OnAnswered) -> ModuleListing:
-        """The same calls with what they mean today, or why that is not known."""
+        """Resolve each call to its current revision."""
         from lockwarden.core.module_audit.resolve import resolve_modules
 
-        (found,) = await resolve_modules([listing], self._options, self._place, told)
-        return found
+        (result,) = await resolve_modules([listing], self._options, self._place, told)
+        return result
 
     async def diffed(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
-        """The package that was accepted for a call beside today's; the call is one with an `accepted_of`."""
+        """Diff a call's locked and current package. Requires an entry from `get_outdated_entry`."""
         from lockwarden.core.module_audit.diff import diffed
         from lockwarden.core.module_audit.trees import opened_trees
 
@@ -75,25 +75,25 @@ class ModuleFilesOnDisk:
             return await diffed(listed, listing, trees)
 
     def accept(self, listing: ModuleListing, calls: Sequence[ListedCall]) -> Acceptance:
-        """The module lock as it would be with these calls as they are today."""
+        """Prepare a module lock that records the current state of `calls`."""
         from lockwarden.core.module_audit.accept import accept_calls
 
         return accept_calls(listing, calls, self._finder, now=self._place.now())
 
     def save_acceptance(self, acceptance: Acceptance) -> None:
-        """Write it, unless the file on disk is no longer the one that was read."""
+        """Write the module lock, unless it changed after it was read."""
         from lockwarden.core.module_audit.accept import save_acceptance
 
         save_acceptance(acceptance)
 
     def pin(self, calls: Sequence[ListedCall]) -> Pinnings:
-        """The files of the configuration as they would be with these calls pinned."""
+        """Prepare the configuration edits that pin `calls`."""
         from lockwarden.core.module_audit.pin import pin_calls
 
         return pin_calls(calls)
 
     def save_pins(self, pinned: PinnedFile) -> None:
-        """Write one file, unless it is no longer the one that was read."""
+        """Write a configuration file, unless it changed after it was read."""
         from lockwarden.core.module_audit.pin import save_pins
 
         save_pins(pinned)

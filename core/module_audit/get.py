@@ -1,4 +1,4 @@
-"""Gets the package of a module's source: resolves it, checks it on the way, and puts it where it was wanted."""
+"""Download, verify and extract an OCI module package."""
 
 from __future__ import annotations
 
@@ -18,35 +18,33 @@ from lockwarden.core.values.source_redaction import redacted_source
 
 
 class GotModule(Struct, frozen=True, kw_only=True):
-    """A package that lies where it was wanted."""
-
     resolved: ResolvedPackage
     package: UnpackedPackage
     subdirectory: str
-    """Where the module lies in it; empty for the top."""
+    """The module's path inside the package. Empty for the root."""
 
 
 def gettable(text: str) -> OciModuleSource:
-    """The source that was named. Raises ModuleSourceError for one that cannot be got."""
+    """Parse an OCI source. Raises ModuleSourceError for any other source."""
     source = parse_module_source(text)
     if not isinstance(source, RemoteSource) or source.getter is not Getter.OCI:
         raise ModuleSourceError(
             f"“{redacted_source(text)}” is not the source of a package in an OCI registry, and only those are got",
             hint="write oci://REGISTRY/REPOSITORY?tag=TAG or ?digest=DIGEST",
         )
-    found = oci_source(source)
+    parsed = oci_source(source)
     if source.url.user is not None:
         raise ModuleSourceError(
             f"“{redacted_source(text)}” holds a user name or a password, which the client does not heed",
             hint="take it out, and write an oci_credentials block in the CLI configuration",
         )
-    return found
+    return parsed
 
 
 async def get_module(source: OciModuleSource, folder: str, options: AuditOptions, runtime: Runtime) -> GotModule:
-    """Get a package into a folder that is not there yet, or is empty; after any error it is as it was.
+    """Download a package into a new or empty directory, which is left unchanged on failure.
 
-    Raises InputError, SaveError, SourceError and ArchiveError.
+    Raises InputError, SaveError, SourceError or ArchiveError.
     """
     cache = runtime.cache_folder if options.keep_cache else None
     key = None if cache is None or runtime.state_folder is None else UserKey.at(runtime.state_folder / KEY_FILE)

@@ -1,4 +1,4 @@
-"""The module calls of the configurations that a command was given."""
+"""List the module calls of the configurations named on the command line."""
 
 from __future__ import annotations
 
@@ -21,44 +21,43 @@ DATA_FOLDER_VARIABLE: Final = "TF_DATA_DIR"
 def list_modules(
     paths: Iterable[str], environ: Mapping[str, str], *, both_clients: bool = False
 ) -> tuple[ModuleListing, ...]:
-    """Read the configuration of each folder, or of the folder that a file lies in; the current one by default.
+    """List the module calls in each directory (or a file's parent), by default the current one. Blocks.
 
-    With `both_clients` the calls that only the other client than the lock file's would make are there as well: which
-    one that is, a change can say. Nothing outside of a folder's repository is read. It blocks. Raises InputError for a
-    path that is none.
+    `both_clients` includes calls made by either Terraform or OpenTofu, because a change can alter which one the lock
+    file indicates. Reads nothing outside the repository. Raises InputError if a path does not exist.
     """
     return tuple(_listed(path, environ, both_clients=both_clients) for path in dict.fromkeys(paths or (".",)))
 
 
 def _listed(path: str, environ: Mapping[str, str], *, both_clients: bool) -> ModuleListing:
-    folder = _folder(path)
-    real = Path(os.path.realpath(folder))
-    within = folder_with_git(real) or real
-    data_folder = environ.get(DATA_FOLDER_VARIABLE, "")
-    listing = list_calls(real, FolderFiles(within, LIMITS), named=str(folder), data_folder=data_folder)
+    directory = _folder(path)
+    real_path = Path(os.path.realpath(directory))
+    boundary = folder_with_git(real_path) or real_path
+    data_directory = environ.get(DATA_FOLDER_VARIABLE, "")
+    listing = list_calls(real_path, FolderFiles(boundary, LIMITS), named=str(directory), data_folder=data_directory)
     if not both_clients or not listing.other_files:
         return listing
-    files = FolderFiles(within, LIMITS)
-    other = list_calls(real, files, named=str(folder), data_folder=data_folder, client=listing.client.other)
-    known = {_written(call) for call in listing.calls}
-    more = tuple(call for call in other.calls if _written(call) not in known)
+    files = FolderFiles(boundary, LIMITS)
+    other = list_calls(real_path, files, named=str(directory), data_folder=data_directory, client=listing.client.other)
+    seen = {_written(call) for call in listing.calls}
+    extra_calls = tuple(call for call in other.calls if _written(call) not in seen)
     problems = dict.fromkeys((*listing.problems, *other.problems))
-    return replace(listing, calls=(*listing.calls, *more), problems=tuple(problems))
+    return replace(listing, calls=(*listing.calls, *extra_calls), problems=tuple(problems))
 
 
 def _written(listed: ListedCall) -> object:
-    """A call as it stands in a file, by whichever client's rules."""
+    """Identify a call independently of which client's rules were used to read it."""
     call = listed.call
     return listed.key, call.path, call.line, call.source, call.version
 
 
 def _folder(path: str) -> Path:
     try:
-        found = Path(path)
-        if path and found.is_dir():
-            return found
-        if path and found.is_file():
-            return found.parent
+        candidate = Path(path)
+        if path and candidate.is_dir():
+            return candidate
+        if path and candidate.is_file():
+            return candidate.parent
     except (OSError, ValueError):
-        pass  # told below
+        pass  # reported below
     raise InputError(f"there is no folder “{path[:200]}”", hint="name the folder of a root module, with its .tf files")

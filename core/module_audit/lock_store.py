@@ -1,4 +1,4 @@
-"""The module lock of a repository: reads it, on disk or at a base, holds installed modules against it, adds to it."""
+"""Load and update the module lock, and compare installed modules with it."""
 
 from __future__ import annotations
 
@@ -39,19 +39,19 @@ NOBODY = "unknown"
 
 
 class FoundLock(Struct, frozen=True, kw_only=True):
-    """The module lock that counts for a configuration."""
+    """The module lock that applies to a configuration."""
 
     path: Path
     lock: ModuleLock | None
-    """None where there is none."""
+    """None if the file does not exist."""
     at_base: str = ""
-    """The revision that it was read at; empty for the one on disk."""
+    """Empty if the lock was read from the working tree."""
     commit: str = ""
-    """Of that revision."""
+    """The commit ID of `base_revision`."""
     changed: bool = False
-    """Whether the one on disk is another than the base's."""
+    """Whether the working tree's lock differs from the base's."""
     changes: LockChanges = {}
-    """What the change under review does to its entries; nothing without a base."""
+    """Entry changes since the base. Empty without a base."""
 
 
 def find_lock_in(
@@ -62,40 +62,39 @@ def find_lock_in(
     counts: bool = False,
     known: dict[object, FoundLock] | None = None,
 ) -> FoundLock:
-    """The module lock for a root module's folder: in the repository's root, or in the folder itself without one.
+    """Load the module lock from the repository root, or from `root_module` outside a repository. Blocks.
 
-    With a base, only what the tip of the base has counts: what the change has of it is what is reviewed, unless the
-    base's policy says that it `counts`. It is looked for where the approvals are. What is `known` is not read again. It
-    blocks. Raises ModuleLockError for one that cannot be read, the change's as well; GitError and ToolError.
+    With a base, the lock at the base's tip applies and the working tree's lock is under review, unless the base policy
+    allows `trust_changes`. Raises ModuleLockError if either lock is invalid, GitError or ToolError.
     """
     known = {} if known is None else known
-    folder = Path(os.path.realpath(named))
+    directory = Path(os.path.realpath(named))
     if not base:
-        path = (folder_with_git(folder) or folder) / MODULE_LOCK
+        path = (folder_with_git(directory) or directory) / MODULE_LOCK
         if path not in known:
             data = _on_disk(path)
             known[path] = FoundLock(path=path, lock=None if data is None else read_module_lock(data))
         return known[path]
-    place = Path(named) / LOCK_FILE_NAME
-    repository = finder.repository(place, needed=True)
-    assert repository is not None  # noqa: S101 - or it was raised
-    ground = finder.grounds(place, repository, base)[0]
-    key = (ground.repository.root, ground.tip.id, ground.left.id, counts)
+    lock_file_path = Path(named) / LOCK_FILE_NAME
+    repository = finder.repository(lock_file_path, needed=True)
+    assert repository is not None  # noqa: S101 - the lookup raises otherwise
+    baseline = finder.grounds(lock_file_path, repository, base)[0]
+    key = (baseline.repository.root, baseline.tip.id, baseline.left.id, counts)
     if key not in known:
-        known[key] = _found_in(ground, counts=counts)
+        known[key] = _found_in(baseline, counts=counts)
     return known[key]
 
 
 def _found_in(ground: Ground, *, counts: bool) -> FoundLock:
     path = ground.repository.root / MODULE_LOCK
     data = _on_disk(path)
-    now = ModuleLock() if data is None else read_module_lock(data)
+    current = ModuleLock() if data is None else read_module_lock(data)
     tip = _at(ground, ground.tip)
-    left = [_at(ground, revision) or ModuleLock() for _, revision in ground.sides]
-    changes = changes_of_lock(now, tip=tip or ModuleLock(), left=left, counts=counts)
+    ancestors = [_at(ground, revision) or ModuleLock() for _, revision in ground.sides]
+    changes = changes_of_lock(current, tip=tip or ModuleLock(), left=ancestors, counts=counts)
     return FoundLock(
         path=path,
-        lock=now if counts else tip,
+        lock=current if counts else tip,
         at_base=ground.called(ground.tip),
         commit=ground.tip.id,
         changed=(b"" if tip is None else tip.data) != (data or b""),
@@ -116,10 +115,7 @@ def _at(ground: Ground, revision: Commit) -> ModuleLock | None:
 
 
 def compared(listing: ModuleListing, lock: ModuleLock, changes: LockChanges | None = None) -> ModuleListing:
-    """The listing in which every call that can be locked is held against the lock. It blocks.
-
-    `changes` is what the change under review does to the entries of the lock.
-    """
+    """Compare each lockable call with its lock entry, and attach any of `changes` that affects it. Blocks."""
     trees: dict[str, Mapping[str, str] | str | None] = {}
     return replace(listing, calls=tuple(_compared(call, lock, changes or {}, trees) for call in listing.calls))
 
@@ -131,7 +127,7 @@ def _compared(
         return listed
     key = (listed.call.source, listed.call.version)
     if listed.package not in trees:
-        trees[listed.package] = tree_of(listed)  # thousands of calls can name one folder
+        trees[listed.package] = tree_of(listed)  # thousands of calls can share one directory
     change = changes.get(key)
     added = change is not None and change.kind is LockChangeKind.ADDED and change.entry.files
     return replace(
@@ -143,65 +139,61 @@ def _compared(
 
 
 def tree_of(listed: ListedCall) -> Mapping[str, str] | str | None:
-    """SHA-256 of the installed files by their paths; None where nothing is installed, a clause for what cannot be read.
-
-    It blocks.
-    """
+    """Return SHA-256 digests by path, None if the module is not installed, or an error message. Blocks."""
     if listed.installed is not InstalledState.INSTALLED:
         return None
     try:
-        found = digests_of_folder(Path(listed.package), without=".git")
+        digests = digests_of_folder(Path(listed.package), without=".git")
     except ArchiveError as error:
         return error.message
     try:
-        return {name.decode(): digest.hex() for name, digest in found}
+        return {name.decode(): digest.hex() for name, digest in digests}
     except UnicodeDecodeError:
         return "the name of a file in it is not UTF-8"
 
 
 class Locking(Struct, frozen=True, kw_only=True):
-    """What was added to a module lock, and what could not be."""
+    """The entries added to a module lock, and the calls skipped with their reasons."""
 
     added: tuple[LockedModule, ...]
     left_out: tuple[tuple[ListedCall, str], ...]
-    """Calls, and why each; a clause."""
 
 
 def lock_modules(
     listings: Sequence[ModuleListing], found: FoundLock, *, environ: Mapping[str, str], now: datetime
 ) -> Locking:
-    """Add an entry for every source that has none; what is there stays. It blocks.
+    """Add an entry for each unlocked source, preserving existing entries. Blocks.
 
-    Raises SaveError, FileChangedError and OwnFileEditError.
+    Raises SaveError, FileChangedError or OwnFileEditError.
     """
     lock = found.lock or ModuleLock()
-    by = identity(found.path.parent.parent, environ) or NOBODY
+    author = identity(found.path.parent.parent, environ) or NOBODY
     added: dict[tuple[str, str], LockedModule] = {}
-    left_out: list[tuple[ListedCall, str]] = []
+    skipped: list[tuple[ListedCall, str]] = []
     for listed in (call for listing in listings for call in listing.calls if is_lockable(call)):
         key = (listed.call.source, listed.call.version)
         if lock.of(*key) is not None or key in added:
             continue
         tree = tree_of(listed)
         revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
-        why = why_not_locked(listed, tree, revision)
-        if why:
-            left_out.append((listed, why))
+        reason = why_not_locked(listed, tree, revision)
+        if reason:
+            skipped.append((listed, reason))
             continue
         files = tuple(sorted(tree.items())) if isinstance(tree, Mapping) else ()
-        added[key] = LockedModule(source=key[0], version=key[1], revision=revision, files=files, by=by, at=now)
+        added[key] = LockedModule(source=key[0], version=key[1], revision=revision, files=files, by=author, at=now)
     if added:
         save_lock(found, with_modules(lock, added.values()))
-    return Locking(added=tuple(added.values()), left_out=tuple(left_out))
+    return Locking(added=tuple(added.values()), left_out=tuple(skipped))
 
 
 def save_lock(found: FoundLock, data: bytes) -> None:
-    """Write a module lock, which must still be what was found. Raises SaveError and FileChangedError."""
-    folder = found.path.parent
+    """Write the module lock. Raises FileChangedError if it changed after loading, or SaveError."""
+    directory = found.path.parent
     try:
-        folder.mkdir(exist_ok=True)
+        directory.mkdir(exist_ok=True)
     except OSError as error:
         raise SaveError(
-            f"the folder {folder} cannot be made: {error.strerror}", hint="look at what is there"
+            f"the folder {directory} cannot be made: {error.strerror}", hint="look at what is there"
         ) from error
     save_own_file(found.path, data, expected=None if found.lock is None else found.lock.data)

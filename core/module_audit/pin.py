@@ -1,4 +1,4 @@
-"""Pins calls of modules: finds the files that say their sources, and writes what was looked at."""
+"""Prepare and save the configuration edits that pin module sources."""
 
 from __future__ import annotations
 
@@ -20,30 +20,28 @@ _ADDRESS = "module."
 
 
 class Pinnings(Struct, frozen=True, kw_only=True):
-    """What would be written, and what would not."""
+    """The pending file edits, and the calls skipped with their reasons."""
 
     files: tuple[PinnedFile, ...]
     left_out: tuple[tuple[ListedCall, str], ...]
-    """Calls, and why each; a clause."""
 
 
 def is_module_address(text: str) -> bool:
-    """Whether an argument is the address of a module, and not a path."""
     return text.startswith(_ADDRESS)
 
 
 def wanted_calls(listings: Iterable[ModuleListing], addresses: Sequence[str]) -> tuple[ListedCall, ...]:
-    """The calls at some addresses, such as `module.network.module.subnets`; all that can be pinned without any.
+    """Select calls by address, such as `module.network.module.subnets`, or all pinnable calls by default.
 
-    Raises InputError for an address at which there is none.
+    Raises InputError for an unknown address.
     """
     calls = [call for listing in listings for call in listing.calls]
     if not addresses:
         return tuple(call for call in calls if call.classified.pinning not in NOTHING_TO_PIN and call.own)
-    keys = [_key(each) for each in addresses]
-    known = {call.key for call in calls}
+    keys = [_key(address) for address in addresses]
+    available_keys = {call.key for call in calls}
     for address, key in zip(addresses, keys, strict=True):
-        if key not in known:
+        if key not in available_keys:
             raise InputError(
                 f"there is no module call at “{address[:200]}”",
                 hint=Hint("lockwarden modules lists them with their names", Action.LIST_MODULES),
@@ -56,12 +54,12 @@ def _key(address: str) -> str:
 
 
 def pin_calls(calls: Iterable[ListedCall]) -> Pinnings:
-    """The files with these calls pinned; one that cannot be read or edited leaves its calls out. It blocks."""
+    """Prepare the edits that pin `calls`, skipping files that cannot be read or edited. Blocks."""
     files: dict[str, list[tuple[ListedCall, str]]] = {}
-    left_out: list[tuple[ListedCall, str]] = []
+    skipped: list[tuple[ListedCall, str]] = []
     for listed in calls:
-        if why := why_not_pinned(listed):
-            left_out.append((listed, why))
+        if reason := why_not_pinned(listed):
+            skipped.append((listed, reason))
         else:
             files.setdefault(listed.call.file, []).append((listed, pinned_source(listed)))
     pinned: list[PinnedFile] = []
@@ -69,12 +67,12 @@ def pin_calls(calls: Iterable[ListedCall]) -> Pinnings:
         try:
             pinned.append(pinned_file(_read(Path(file), pins[0][0].call.path), pins))
         except LockwardenError as error:
-            left_out += [(listed, error.message) for listed, _ in pins]
-    return Pinnings(files=tuple(pinned), left_out=tuple(left_out))
+            skipped += [(listed, error.message) for listed, _ in pins]
+    return Pinnings(files=tuple(pinned), left_out=tuple(skipped))
 
 
 def _read(path: Path, named: str) -> bytes:
-    """The bytes of a file. Raises SaveError and OwnFileError for links, FileChangedError for none."""
+    """Read a file. Raises SaveError or OwnFileError for a symlink, and FileChangedError if it is missing."""
     if (link := link_on_the_way(path)) is not None:
         raise SaveError(f"{link} is a symbolic link, and nothing is written through it", hint="name its target")
     data = read_own_file(path, name=named, limit=Limits().file_bytes, error=OwnFileError)
@@ -84,5 +82,5 @@ def _read(path: Path, named: str) -> bytes:
 
 
 def save_pins(pinned: PinnedFile) -> None:
-    """Write one file, which must still be what it was. It blocks. Raises FileChangedError and SaveError."""
+    """Write a pinned file. Blocks. Raises FileChangedError if it changed after it was read, or SaveError."""
     save_own_file(Path(pinned.file), pinned.after, expected=pinned.before)

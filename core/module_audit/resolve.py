@@ -1,4 +1,4 @@
-"""Asks what the sources of module calls mean today: each source once, several at a time, up to a limit."""
+"""Resolve the distinct sources of module calls concurrently."""
 
 from __future__ import annotations
 
@@ -35,39 +35,40 @@ from lockwarden.core.modules.model.sources import Getter, ModuleSource, Registry
 from lockwarden.core.values.clients import Client
 
 MAX_ASKED: Final = 500
-"""Sources that are asked for in one run."""
 _SIDE_BY_SIDE: Final = 8
 
 
 OnAnswered = Callable[[int, int], None]
-"""Hears how many sources have answered, and of how many."""
+"""Called with the number of finished sources and the total."""
 
 
 def _nobody(_answered: int, _of: int) -> None:
-    """Hears nothing."""
+    """Discard a progress update."""
 
 
 async def resolve_modules(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime, told: OnAnswered = _nobody
 ) -> tuple[ModuleListing, ...]:
-    """The same listings, in which every call that leads elsewhere knows what it means today, or why not."""
-    questions = {
-        call: question for listing in listings for call in listing.calls if (question := _question(call, listing))
+    """Return the listings with a resolution attached to each remote call."""
+    requests = {
+        call: request for listing in listings for call in listing.calls if (request := _question(call, listing))
     }
-    wanted = list(dict.fromkeys(each for each in questions.values() if not isinstance(each, Unresolved | Resolved)))
-    answers = await _asked(wanted[:MAX_ASKED], options, runtime, told)
-    for beyond in wanted[MAX_ASKED:]:
-        answers[beyond] = Unresolved(
+    unique_requests = list(
+        dict.fromkeys(request for request in requests.values() if not isinstance(request, Unresolved | Resolved))
+    )
+    results = await _asked(unique_requests[:MAX_ASKED], options, runtime, told)
+    for skipped in unique_requests[MAX_ASKED:]:
+        results[skipped] = Unresolved(
             reason=f"it is not asked: there are more than {MAX_ASKED} sources", hint="ask about fewer folders at a time"
         )
     return tuple(
-        replace(listing, calls=tuple(_with(call, questions.get(call), answers) for call in listing.calls))
+        replace(listing, calls=tuple(_with(call, requests.get(call), results) for call in listing.calls))
         for listing in listings
     )
 
 
 def _question(listed: ListedCall, listing: ModuleListing) -> ModuleQuestion | Resolved | Unresolved | None:
-    """What has to be asked about a call; None where there is nothing to ask."""
+    """Return the request for a call, its result if no request is needed, or None if it has no remote source."""
     if listed.classified.pinning in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}:
         return None
     source: ModuleSource = listed.call.parsed(listing.client.default_registry)
@@ -79,7 +80,7 @@ def _question(listed: ListedCall, listing: ModuleListing) -> ModuleQuestion | Re
 
 
 def _itself(source: RemoteSource, listed: ListedCall) -> Resolved | None:
-    """The commit that a source names by its whole ID; None where it names none."""
+    """Resolve a Git source whose `ref` is a full commit ID."""
     if listed.classified.pinning is not Pinning.IMMUTABLE or source.getter is not Getter.GIT or source.asks_bitbucket:
         return None
     return Resolved(revision=source.url.first("ref").lower(), how="it names the commit itself; nobody was asked")
@@ -90,19 +91,19 @@ def _with(
 ) -> ListedCall:
     if question is None or isinstance(question, Resolved | Unresolved):
         return replace(listed, resolution=question)
-    answer = answers[question]
-    if isinstance(answer, Unresolved):
-        return replace(listed, resolution=answer)
-    fixed = listed.classified.pinning is Pinning.IMMUTABLE
-    pinned = "" if fixed else _pinned(question, listed.call.source, answer.revision)
+    result = answers[question]
+    if isinstance(result, Unresolved):
+        return replace(listed, resolution=result)
+    is_immutable = listed.classified.pinning is Pinning.IMMUTABLE
+    pinned = "" if is_immutable else _pinned(question, listed.call.source, result.revision)
     return replace(
         listed,
         resolution=Resolved(
-            revision=answer.revision,
-            package=answer.package,
-            how=answer.how,
+            revision=result.revision,
+            package=result.package,
+            how=result.how,
             pinned=pinned,
-            location=answer.location,
+            location=result.location,
         ),
     )
 
@@ -126,7 +127,7 @@ async def _asked(
 ) -> dict[ModuleQuestion, Meant]:
     remotes = GitRemotes(runtime.environ)
     slots = asyncio.Semaphore(_SIDE_BY_SIDE)
-    answers: dict[ModuleQuestion, Meant] = {}
+    results: dict[ModuleQuestion, Meant] = {}
     async with (
         PackageStore(None, now=lambda: runtime.now().timestamp()) as store,
         opened_network(options, runtime, store, runtime.report) as network,
@@ -134,16 +135,16 @@ async def _asked(
     ):
         packages = OciPackages(network.oci_registries, store)
         registries = ModuleRegistries(network.http, network.services(Client.OPENTOFU))
-        meanings = ModuleMeanings(
+        resolver = ModuleMeanings(
             network.http_with_netrc, store, packages, registries, None if options.offline else remotes
         )
 
-        async def ask(question: ModuleQuestion) -> None:
+        async def resolve(request: ModuleQuestion) -> None:
             async with slots:
-                answers[question] = await meanings.answer(question)
-            told(len(answers), len(wanted))
+                results[request] = await resolver.answer(request)
+            told(len(results), len(wanted))
 
         told(0, len(wanted))
-        for each in wanted:
-            group.create_task(ask(each))
-    return answers
+        for request in wanted:
+            group.create_task(resolve(request))
+    return results

@@ -1,4 +1,4 @@
-"""The root modules of a run: the folders whose configurations are looked at, also those that have no lock file."""
+"""Find the root modules of a run, including those without a lock file."""
 
 from __future__ import annotations
 
@@ -21,40 +21,36 @@ from lockwarden.core.values.errors import InputError, LockwardenError
 from lockwarden.core.workspace.files.lock_file_reading import is_folder
 
 MAX_FOLDERS: Final = 5_000
-"""Folders that are looked into in search of root modules."""
 _CACHES: Final = frozenset({".git", ".terraform", ".terragrunt-cache"})
 
 
 class NamedPaths(Struct, frozen=True, kw_only=True):
-    """What a command with `--modules` was given."""
+    """The path arguments of a `--modules` run, by kind."""
 
     lock_files: tuple[str, ...] | None
-    """Lock files, and folders that may have one; None where all that was named is something else."""
+    """Lock files and directories. None if all arguments were of other kinds."""
     configurations: tuple[str, ...] = ()
-    """Folders of configuration files that were named."""
+    """Parent directories of the configuration file arguments."""
     module_locks: tuple[str, ...] = ()
-    """Folders in whose `.lockwarden` a module lock was named."""
+    """Directories whose `.lockwarden/modules.hcl` was passed."""
 
 
 def named_paths(paths: Iterable[str]) -> NamedPaths:
-    """What each path stands for: a hook names the files of a commit, and those of a configuration stand for its folder.
-
-    A module lock stands for itself.
-    """
+    """Sort paths by kind. A configuration file, as passed by a pre-commit hook, selects its directory."""
     lock_files: list[str] = []
     configurations: list[str] = []
     module_locks: list[str] = []
-    everything = tuple(paths)
-    for path in everything:
-        folder, name = os.path.split(path)
+    arguments = tuple(paths)
+    for path in arguments:
+        directory, name = os.path.split(path)
         if is_configuration(name) and not is_folder(path):
-            configurations.append(folder or ".")
+            configurations.append(directory or ".")
         elif os.path.normpath(path).endswith(MODULE_LOCK):
             module_locks.append(os.path.normpath(path).removesuffix(MODULE_LOCK) or ".")
         else:
             lock_files.append(path)
     return NamedPaths(
-        lock_files=tuple(lock_files) if lock_files or not everything else None,
+        lock_files=tuple(lock_files) if lock_files or not arguments else None,
         configurations=tuple(dict.fromkeys(configurations)),
         module_locks=tuple(dict.fromkeys(module_locks)),
     )
@@ -67,27 +63,35 @@ def root_modules(
     environ: Mapping[str, str],
     open_repository: Callable[[Path], Repository],
 ) -> tuple[ModuleListing, ...]:
-    """The module calls of the configurations beside lock files, of other folders, and of all below some `tops`.
+    """List the module calls next to `lock_files`, in `directories`, and anywhere under `search_roots`. Blocks.
 
-    Below a top every folder that has a configuration counts, but for what git ignores, and for modules that another
-    one calls as its own. A folder without a configuration, or that is gone, has no calls. It blocks. Raises InputError
-    for more folders than the limit.
+    The search skips Git-ignored directories and local child modules. Directories that are missing or have no
+    configuration are omitted. Raises InputError if there are too many directories.
     """
-    sure = dict.fromkeys(_folder_of(file) for file in lock_files)
-    sure |= dict.fromkeys(os.path.normpath(each) for each in folders)
-    found = {folder: _listed(folder, environ) for folder in sure if _has_configuration(folder)}
-    more = [each for each in _all_below(tops, open_repository) if each not in found]
-    listings = {folder: _listed(folder, environ) for folder in more}
-    called = {place for folder, listing in listings.items() for place in _called(listing) if place != _place(folder)}
-    found |= {folder: listing for folder, listing in listings.items() if _place(folder) not in called | _reached(found)}
-    for folder, listing in listings.items():  # those that call each other in a circle
-        if _place(folder) not in _reached(found):
-            found[folder] = listing
-    return tuple(found.values())
+    explicit = dict.fromkeys(_folder_of(file) for file in lock_files)
+    explicit |= dict.fromkeys(os.path.normpath(path) for path in folders)
+    roots = {directory: _listed(directory, environ) for directory in explicit if _has_configuration(directory)}
+    discovered = [path for path in _all_below(tops, open_repository) if path not in roots]
+    listings = {directory: _listed(directory, environ) for directory in discovered}
+    called = {
+        real_path
+        for directory, listing in listings.items()
+        for real_path in _called(listing)
+        if real_path != _place(directory)
+    }
+    roots |= {
+        directory: listing
+        for directory, listing in listings.items()
+        if _place(directory) not in called | _reached(roots)
+    }
+    for directory, listing in listings.items():  # modules that only call each other in a cycle
+        if _place(directory) not in _reached(roots):
+            roots[directory] = listing
+    return tuple(roots.values())
 
 
 def _folder_of(lock_file: str) -> str:
-    return os.path.normpath(os.path.dirname(lock_file) or ".")  # noqa: PTH120 - a text
+    return os.path.normpath(os.path.dirname(lock_file) or ".")  # noqa: PTH120 - needs a str
 
 
 def _listed(folder: str, environ: Mapping[str, str]) -> ModuleListing:
@@ -113,42 +117,48 @@ def _called(listing: ModuleListing) -> Iterator[str]:
 
 
 def _reached(found: Mapping[str, ModuleListing]) -> set[str]:
-    return {_place(folder) for folder in found} | {place for listing in found.values() for place in _called(listing)}
+    return {_place(directory) for directory in found} | {
+        path for listing in found.values() for path in _called(listing)
+    }
 
 
 def _all_below(tops: Iterable[str], open_repository: Callable[[Path], Repository]) -> Iterator[str]:
     count = 0
-    for top in tops:
-        if not is_folder(top):
+    for root in tops:
+        if not is_folder(root):
             continue
-        for folder in _kept(list(_below(top)), top, open_repository):
+        for directory in _kept(list(_below(root)), root, open_repository):
             count += 1
             if count > MAX_FOLDERS:
                 raise InputError(
-                    f"there are more than {MAX_FOLDERS} folders with configurations below {top}",
+                    f"there are more than {MAX_FOLDERS} folders with configurations below {root}",
                     hint="name fewer of them at a time",
                 )
-            yield folder
+            yield directory
 
 
 def _below(top: str) -> Iterator[tuple[str, str]]:
-    """Every folder with a configuration, not only of tests, and the first of its files. Links are not followed."""
-    for folder, folders, names in walked(top):
-        folders[:] = sorted(each for each in folders if each not in _CACHES)
+    """Yield each directory with its first non-test configuration file. Does not follow symlinks."""
+    for directory, subdirectories, names in walked(top):
+        subdirectories[:] = sorted(name for name in subdirectories if name not in _CACHES)
         first = next((name for name in sorted(names) if is_configuration(name) and not is_test(name)), "")
         if first:
-            yield os.path.normpath(folder), first
+            yield os.path.normpath(directory), first
 
 
 def _kept(found: Sequence[tuple[str, str]], top: str, open_repository: Callable[[Path], Repository]) -> Sequence[str]:
-    """The folders without those that git ignores; all, where git cannot be asked."""
-    around = folder_with_git(Path(top))
+    """Drop the directories that Git ignores."""
+    repository_root = folder_with_git(Path(top))
     ignored: frozenset[Path] = frozenset()
-    if around is not None:
+    if repository_root is not None:
         try:
-            repository = open_repository(around)
-            inside = [Path(folder) / name for folder, name in found if folder_with_git(Path(folder)) == around]
-            ignored = repository.ignored(inside)
+            repository = open_repository(repository_root)
+            paths = [
+                Path(directory) / name
+                for directory, name in found
+                if folder_with_git(Path(directory)) == repository_root
+            ]
+            ignored = repository.ignored(paths)
         except LockwardenError:
-            pass  # what cannot be asked leaves nothing out
-    return [folder for folder, name in found if Path(folder) / name not in ignored]
+            pass  # if Git fails, check every directory
+    return [directory for directory, name in found if Path(directory) / name not in ignored]

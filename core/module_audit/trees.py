@@ -1,4 +1,4 @@
-"""The packages of modules as trees: fetched by a revision, held against what is installed, and against each other."""
+"""Fetch module packages by revision and read them as file trees."""
 
 from __future__ import annotations
 
@@ -41,14 +41,13 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.oci_references import Digest
 
 MAX_FETCHED: Final = 100
-"""Packages that are fetched in one run."""
 _SIDE_BY_SIDE: Final = 4
 _FEWER: Final = "look at fewer folders at a time"
 _COMMIT: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
 
 
 class PackageTrees:
-    """Fetches packages by the revision that they are of, each once."""
+    """Fetches module packages and caches their file digests for the run."""
 
     def __init__(self, network: Network, store: PackageStore, runtime: Runtime, options: AuditOptions) -> None:
         self._network = network
@@ -57,7 +56,7 @@ class PackageTrees:
         self._offline = options.offline
         self._slots = asyncio.Semaphore(_SIDE_BY_SIDE)
         self._storing = asyncio.Lock()
-        """Two packages with the same bytes would replace each other's file in the store while it is unpacked."""
+        """Prevents identical packages from replacing each other's file during extraction."""
         self._count = 0
         self._locks: dict[tuple[PackageLocation, str], asyncio.Lock] = {}
         self._known: dict[tuple[PackageLocation, str], PackageTree | Unresolved] = {}
@@ -65,10 +64,9 @@ class PackageTrees:
     async def fetch(
         self, listed: ListedCall, listing: ModuleListing, revision: str, *, contents: bool
     ) -> PackageTree | Unresolved:
-        """The package that a call's source had at a revision: a commit, or the digest of a manifest or an archive.
+        """Fetch a call's package at `revision`, a commit ID or a manifest or archive digest.
 
-        Its bytes have that revision's digest. It is called by the revision. Without `contents` only the digests and
-        sizes of its files are kept.
+        The download is verified against the revision. If `contents` is false, load only file digests and sizes.
         """
         package = _location_of(listed, listing)
         if isinstance(package, Unresolved):
@@ -85,27 +83,27 @@ class PackageTrees:
                 if self._count >= MAX_FETCHED:
                     return Unresolved(reason=f"more than {MAX_FETCHED} packages are not fetched", hint=_FEWER)
                 self._count += 1
-                found = await self._fetch(package, revision, contents=contents)
+                tree = await self._fetch(package, revision, contents=contents)
                 if contents:
-                    return found  # it may be large, and is asked for once
-                self._known[key] = found
+                    return tree  # not cached: contents can be large and are needed only once
+                self._known[key] = tree
             return self._known[key]
 
     async def _fetch(self, package: PackageLocation, revision: str, *, contents: bool) -> PackageTree | Unresolved:
         async with self._slots:
             with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=temporary_folder()) as name:
-                folder = Path(name)
+                directory = Path(name)
                 try:
-                    missing = await self._put(package.source, revision, folder)
+                    missing = await self._put(package.source, revision, directory)
                     if missing is not None:
                         return missing
-                    return await asyncio.to_thread(_tree, folder, package.within, revision, contents=contents)
+                    return await asyncio.to_thread(_tree, directory, package.within, revision, contents=contents)
                 except (SourceError, ArchiveError) as error:
                     absent = isinstance(error, NotThereError)
                     return Unresolved(reason=error.message, hint=error.hint, absent=absent)
 
     async def _put(self, package: PackageSource, revision: str, folder: Path) -> Unresolved | None:
-        """Put the files into an empty folder. Raises SourceError and ArchiveError."""
+        """Download a package into an empty directory. Raises SourceError or ArchiveError."""
         if isinstance(package, GitRepository):
             return await self._git.check_out(package, revision, folder)
         async with self._storing:
@@ -119,11 +117,11 @@ class PackageTrees:
             exact = OciModuleSource(repository=package.repository, digest=Digest.parse(revision))
             await packages.unpack(await packages.resolve(exact), folder)
             return None
-        wanted = zh_of_digest(bytes.fromhex(Digest.parse(revision).value))
-        digest = await digest_of_archive(self._network.http_with_netrc, self._store, package, wanted=wanted)
+        expected = zh_of_digest(bytes.fromhex(Digest.parse(revision).value))
+        digest = await digest_of_archive(self._network.http_with_netrc, self._store, package, wanted=expected)
         if digest != revision:
             return Unresolved(reason=f"the archive is {digest} now, and {revision} cannot be had any more", hint=_LOOK)
-        if await self._store.unpack(wanted, folder, kind=package.kind) is None:
+        if await self._store.unpack(expected, folder, kind=package.kind) is None:
             return Unresolved(reason="the archive was removed before it could be unpacked", hint="try again")
         return None
 
@@ -133,17 +131,17 @@ _ANEW: Final = Hint("remove the block from the module lock and lock again", Acti
 
 
 def _tree(folder: Path, within: Sequence[str], revision: str, *, contents: bool) -> PackageTree:
-    """The package in a folder, or within folders of it. Raises ArchiveError, also when a link leads out of it."""
+    """Read the package under `subdirectories`. Raises ArchiveError, including for an escaping symlink."""
     top = folder
-    for each in within:
-        top /= module_folder(top, each)
+    for subdirectory in within:
+        top /= module_folder(top, subdirectory)
         if not Path(os.path.realpath(top)).is_relative_to(os.path.realpath(folder)):
             raise ArchiveError("a link in it leads out of it", code=ArchiveFault.LEAVING_LINK)
     return tree_in(top, name=revision, contents=contents)
 
 
 def _fits(package: PackageSource, revision: str) -> bool:
-    """Whether a revision, which may come from a file, is one that such a source can have."""
+    """Validate an untrusted revision against the type of source."""
     if isinstance(package, GitRepository):
         return _COMMIT.fullmatch(revision) is not None
     try:
@@ -154,27 +152,26 @@ def _fits(package: PackageSource, revision: str) -> bool:
 
 
 def _location_of(listed: ListedCall, listing: ModuleListing) -> PackageLocation | Unresolved:
-    """Where the package of a call comes from, or why it is not fetched."""
-    today = listed.resolution
-    if isinstance(today, Resolved) and today.location is not None:
-        return today.location
+    resolution = listed.resolution
+    if isinstance(resolution, Resolved) and resolution.location is not None:
+        return resolution.location
     source = listed.call.parsed(listing.client.default_registry)
     if isinstance(source, RemoteSource):
-        question = question_of(source, listed.call.source)
-        match question:
+        request = question_of(source, listed.call.source)
+        match request:
             case Unresolved():
-                return question
+                return request
             case OciModuleSource():
-                return PackageLocation(source=question.whole)
+                return PackageLocation(source=request.whole)
             case GitRepository() | ArchiveUrl():
-                return PackageLocation(source=question)
-    why = today.reason if isinstance(today, Unresolved) else "nobody was asked"
-    return Unresolved(reason=f"where its package lies is not known: {why}", hint="ask again what its source means")
+                return PackageLocation(source=request)
+    reason = resolution.reason if isinstance(resolution, Unresolved) else "nobody was asked"
+    return Unresolved(reason=f"where its package lies is not known: {reason}", hint="ask again what its source means")
 
 
 @asynccontextmanager
 async def opened_trees(options: AuditOptions, runtime: Runtime) -> AsyncIterator[PackageTrees]:
-    """What fetches packages, until the block ends. Nothing of them is left behind."""
+    """Yield a package fetcher, and delete its downloads on exit."""
     async with (
         PackageStore(None, now=lambda: runtime.now().timestamp()) as store,
         opened_network(options, runtime, store, runtime.report) as network,

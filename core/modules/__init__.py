@@ -1,1 +1,1 @@
-"""Module calls of a configuration: what their sources mean, and how far a source pins what is installed."""
+"""Models and rules for module calls, their sources and the module lock."""

@@ -1,1 +1,1 @@
-"""Metadata files of a provider registry: what they say, what they lack, how they are filled, what is wrong."""
+"""Parse, validate and edit the metadata files of a provider registry."""

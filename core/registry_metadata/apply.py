@@ -1,8 +1,7 @@
-"""What a journal fills into one metadata file as it is now.
+"""Work out which journal values to write into a metadata file.
 
-A line counts for every target with its URL and its digest. What is true of bytes with a digest stays true, whichever
-provider, version and platform they serve. A target whose URL or digest has changed since has another key, and gets
-nothing of the old one.
+A journal line applies to every target with the same URL and checksum, whatever its provider, version or platform. A
+target whose URL or checksum has changed no longer matches.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ from lockwarden.core.registry_metadata.model import ProviderMetadata, Target
 
 
 class Conflict(Struct, frozen=True, kw_only=True):
-    """A target that has its hash or its size already, and another one than was computed of its package."""
+    """A target whose existing hash or size differs from the computed value."""
 
     version: str
     platform: str
@@ -26,39 +25,41 @@ class Conflict(Struct, frozen=True, kw_only=True):
 
 
 class Filling(Struct, frozen=True, kw_only=True):
-    """What can be written into one file."""
+    """The edits and conflicts for one file."""
 
     fills: tuple[Fill, ...]
     conflicts: tuple[Conflict, ...]
     withheld: int = 0
-    """Targets that were left because their versions would not be complete."""
+    """Targets skipped because their version would remain incomplete."""
 
 
 def filling_of(
     metadata: ProviderMetadata, journal: Mapping[str, JournalLine], *, whole_versions: bool = False
 ) -> Filling:
-    """The fills of a file; with `whole_versions` only those that leave no target of their version unfilled."""
+    """Plan the edits to a file. `whole_versions` skips versions that would remain incomplete."""
     fills: list[Fill] = []
     conflicts: list[Conflict] = []
     withheld = 0
-    for place, version in enumerate(metadata.listed):
-        own: list[Fill] = []
-        for at, target in enumerate(version.packages):
+    for version_index, version in enumerate(metadata.listed):
+        version_fills: list[Fill] = []
+        for target_index, target in enumerate(version.packages):
             line = None if target.filled else journal.get(target.key)
             if line is None or not line.has_evidence:
                 continue
-            differing = tuple(_differing(target, line))
-            if differing:
+            mismatches = tuple(_differing(target, line))
+            if mismatches:
                 conflicts += (
-                    Conflict(version=version.version, platform=target.platform, there=there, computed=computed)
-                    for there, computed in differing
+                    Conflict(version=version.version, platform=target.platform, there=existing, computed=computed)
+                    for existing, computed in mismatches
                 )
             else:
-                own.append(Fill(version=place, target=at, h1=line.h1_archive, size=line.size))
-        if whole_versions and len(own) < sum(not package.filled for package in version.packages):
-            withheld += len(own)
+                version_fills.append(
+                    Fill(version=version_index, target=target_index, h1=line.h1_archive, size=line.size)
+                )
+        if whole_versions and len(version_fills) < sum(not package.filled for package in version.packages):
+            withheld += len(version_fills)
         else:
-            fills += own
+            fills += version_fills
     return Filling(fills=tuple(fills), conflicts=tuple(conflicts), withheld=withheld)
 
 

@@ -1,4 +1,4 @@
-"""The form in which the registry's own tools write a metadata file (Go's encoding/json, two spaces, no line end)."""
+"""The registry's canonical JSON format: Go's encoding/json, two-space indent, no final newline."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any, Final
 import msgspec
 
 _ESCAPED: Final = {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026", "\u2028": "\\u2028", "\u2029": "\\u2029"}
-"""Characters that stand in strings alone, so that they can be replaced anywhere."""
+"""These characters occur only inside strings, so a global replacement is safe."""
 FILE_KEYS: Final = ("repository", "versions", "versions_errors", "warnings")
 VERSION_KEYS: Final = (
     "version",
@@ -23,7 +23,7 @@ ERROR_KEYS: Final = ("version", "message", "utc_time")
 
 
 def is_canonical(data: bytes) -> bool:
-    """Whether the registry's tools would write just these bytes for what the file says. Its keys keep their order."""
+    """Return whether the registry's tools would format the file identically. Key order is not checked."""
     try:
         text = msgspec.json.format(msgspec.json.encode(msgspec.json.decode(data)), indent=2).decode("utf-8")
     except (msgspec.MsgspecError, UnicodeError, OverflowError, RecursionError):
@@ -34,7 +34,7 @@ def is_canonical(data: bytes) -> bool:
 
 
 def odd_keys(data: bytes) -> tuple[str, ...]:
-    """What is odd about the keys of a file that can be read: unknown ones, and objects in another order."""
+    """Describe the unknown and misordered keys in a parseable metadata file."""
     return tuple(dict.fromkeys(_odd_keys(msgspec.json.decode(data))))
 
 
@@ -56,12 +56,12 @@ def _odd(value: Mapping[str, Any], known: Sequence[str], what: str) -> Iterator[
     names = list(value)
     for name in names:
         if name not in known:
-            why = (
+            kind = (
                 "in another case than the registry's"
                 if name.casefold() in known
                 else "which the registry does not know"
             )
-            yield f"{what} has a key “{name[:80]}”, {why}"
+            yield f"{what} has a key “{name[:80]}”, {kind}"
     ordered = [name for name in names if name in known]
     if ordered != sorted(ordered, key=known.index):
         yield f"{what} has its keys in another order than the registry writes"

@@ -1,4 +1,4 @@
-"""What speaks against one metadata file, by itself and without asking anybody."""
+"""Offline checks on a single registry metadata file."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from lockwarden.core.values.severity import Severity
 
 SYSTEMS: Final = ("darwin", "freebsd", "linux", "windows", "openbsd", "solaris")
 ARCHITECTURES: Final = ("386", "amd64", "arm", "arm64")
-"""In the order in which the registry writes them; it indexes no others."""
+"""The only platforms that the registry indexes, in the order it writes them."""
 PROTOCOLS: Final = frozenset({"1.0", "1.0.0", "4.0", "5.0", "6.0"})
 _SHASUM_DIGITS: Final = 64
 _DISCOVERED: Final = re.compile(r"(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(\.\d{1,9})?Z\Z")
@@ -32,7 +32,7 @@ _BUMP: Final = "have the registry index the version anew, or correct the file by
 
 
 class MetadataFile:
-    """What is known of one file beside its content, for the rules."""
+    """Validates one provider's metadata."""
 
     def __init__(self, metadata: ProviderMetadata, *, namespace: str, name: str, now: datetime) -> None:
         """`now` is in UTC."""
@@ -42,7 +42,7 @@ class MetadataFile:
         self.now = now
 
     def findings(self) -> Iterator[MetadataFinding]:
-        """All of them, in the order of the file."""
+        """Yield all findings, in file order."""
         versions = self.metadata.listed
         if not versions:
             yield MetadataFinding(
@@ -50,25 +50,30 @@ class MetadataFile:
             )
         yield from self._order()
         yield from self._coverage()
-        for place, version in enumerate(versions):
+        for version_index, version in enumerate(versions):
             for code, severity, message, hint in self._of_version(version):
-                yield MetadataFinding(code=code, severity=severity, message=message, hint=hint, version=place)
-            for at, target in enumerate(version.packages):
+                yield MetadataFinding(code=code, severity=severity, message=message, hint=hint, version=version_index)
+            for target_index, target in enumerate(version.packages):
                 for code, severity, message, hint in self._of_target(version, target):
                     text = f"{version.version} {target.platform}: {message}"
                     yield MetadataFinding(
-                        code=code, severity=severity, message=text, hint=hint, version=place, target=at
+                        code=code,
+                        severity=severity,
+                        message=text,
+                        hint=hint,
+                        version=version_index,
+                        target=target_index,
                     )
 
     def _order(self) -> Iterator[MetadataFinding]:
         parsed = [version.parsed for version in self.metadata.listed]
-        for place, (before, after) in enumerate(pairwise(parsed)):
+        for version_index, (before, after) in enumerate(pairwise(parsed)):
             if before is not None and after is not None and before < after:
                 yield MetadataFinding(
                     code=ProblemCode.METADATA_ORDER,
                     severity=Severity.WARNING,
                     message=f"version {after} stands below {before}, and the newest comes first",
-                    version=place + 1,
+                    version=version_index + 1,
                 )
                 return
 
@@ -76,18 +81,22 @@ class MetadataFile:
         versions = self.metadata.listed
         coverage = fill_of_versions(versions)
         counts = Counter(coverage)
-        open_ = counts["unfilled"] + counts["partial"]
-        if not open_:
+        incomplete = counts["unfilled"] + counts["partial"]
+        if not incomplete:
             return
-        bottom = next((at for at, each in enumerate(reversed(coverage)) if each != "unfilled"), len(coverage))
-        trace = ""
-        if 1 < bottom < len(coverage):
-            trace = f"; none is from {versions[-bottom].version} down, as where a backfill ended at a version"
+        trailing_unfilled = next(
+            (index for index, state in enumerate(reversed(coverage)) if state != "unfilled"), len(coverage)
+        )
+        detail = ""
+        if 1 < trailing_unfilled < len(coverage):
+            detail = (
+                f"; none is from {versions[-trailing_unfilled].version} down, as where a backfill ended at a version"
+            )
         yield MetadataFinding(
             code=ProblemCode.METADATA_UNFILLED,
             severity=Severity.WARNING,
             message=f"of {len(versions)} versions {counts['unfilled']} have no h1 and size, {counts['partial']} have"
-            f" some{trace}",
+            f" some{detail}",
             hint="lockwarden registry backfill fills them in; until then OpenTofu from 1.12 on does not install them",
         )
 
@@ -95,9 +104,14 @@ class MetadataFile:
         name = version.version
         if version.parsed is None or not re.match(r"\d+\.\d+\.\d+", name):
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"“{name}” is no semantic version", _BUMP)
-        for each in version.protocols or ():
-            if each not in PROTOCOLS:
-                yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"{name} has the unknown protocol “{each}”", _BUMP)
+        for protocol in version.protocols or ():
+            if protocol not in PROTOCOLS:
+                yield (
+                    ProblemCode.METADATA_RULE,
+                    Severity.ERROR,
+                    f"{name} has the unknown protocol “{protocol}”",
+                    _BUMP,
+                )
         if not version.packages:
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"{name} has no target", _BUMP)
         yield from self._platforms(version)
@@ -107,12 +121,12 @@ class MetadataFile:
 
     def _platforms(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         platforms = [package.platform for package in version.packages]
-        for each in _twice(platforms):
-            message = f"{version.version} has {each} twice"
+        for platform in _twice(platforms):
+            message = f"{version.version} has {platform} twice"
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
-        places = [_place(package) for package in version.packages]
-        known = [each for each in places if each is not None]
-        if known != sorted(known):
+        ranks = [_place(package) for package in version.packages]
+        supported = [rank for rank in ranks if rank is not None]
+        if supported != sorted(supported):
             message = f"the targets of {version.version} stand in another order than the registry writes"
             yield (ProblemCode.METADATA_ORDER, Severity.WARNING, message, "")
 
@@ -122,12 +136,12 @@ class MetadataFile:
             return
         match = _DISCOVERED.match(text)
         try:
-            moment = None if match is None else datetime.fromisoformat(match[1]).replace(tzinfo=UTC)
+            timestamp = None if match is None else datetime.fromisoformat(match[1]).replace(tzinfo=UTC)
         except ValueError:
-            moment = None
-        if moment is None or moment > self.now:
-            why = "is no time in UTC" if moment is None else "lies ahead"
-            message = f"{version.version} was discovered at “{text}”, which {why}"
+            timestamp = None
+        if timestamp is None or timestamp > self.now:
+            reason = "is no time in UTC" if timestamp is None else "lies ahead"
+            message = f"{version.version} was discovered at “{text}”, which {reason}"
             yield (ProblemCode.METADATA_DISCOVERED, Severity.WARNING, message, "")
 
     def _of_target(self, version: MetadataVersion, target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
@@ -141,9 +155,9 @@ class MetadataFile:
         yield from _hash_fields(target)
 
     def _names(self, version: MetadataVersion, target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-        beginning, ending = f"terraform-provider-{self.name}_", f"_{target.platform}.zip"
-        right = {f"{beginning}{prefix}{version.version}{ending}".lower() for prefix in ("", "v")}
-        if target.filename.lower() not in right:
+        stem, suffix = f"terraform-provider-{self.name}_", f"_{target.platform}.zip"
+        expected = {f"{stem}{prefix}{version.version}{suffix}".lower() for prefix in ("", "v")}
+        if target.filename.lower() not in expected:
             message = f"its file “{target.filename[:120]}” is not named like this provider, version and platform"
             yield (ProblemCode.METADATA_PATH, Severity.WARNING, message, "")
         parts = urlsplit_or_none(target.download_url)
@@ -157,28 +171,30 @@ class MetadataFile:
 
 
 def listed_findings(metadata: ProviderMetadata, blacklisted: Iterable[str]) -> Iterator[MetadataFinding]:
-    """What the lists of failed and of unwanted versions say of those that are there."""
-    places = {metadata_version.version: place for place, metadata_version in reversed([*enumerate(metadata.listed)])}
+    """Report published versions that are also blacklisted or recorded as failed."""
+    indexes = {
+        metadata_version.version: version_index
+        for version_index, metadata_version in reversed([*enumerate(metadata.listed)])
+    }
     failed = {error.version.removeprefix("v") for error in metadata.versions_errors or ()}
-    for version in sorted(failed & set(places)):
+    for version in sorted(failed & set(indexes)):
         yield MetadataFinding(
             code=ProblemCode.METADATA_LISTED,
             severity=Severity.NOTE,
             message=f"{version} is there, and still among the versions that failed",
-            version=places[version],
+            version=indexes[version],
         )
-    for version in sorted(set(blacklisted) & set(places)):
+    for version in sorted(set(blacklisted) & set(indexes)):
         yield MetadataFinding(
             code=ProblemCode.METADATA_LISTED,
             severity=Severity.WARNING,
             message=f"{version} is on the list of versions that must not be added, and is given out",
             hint="that list only stops adding; take the version out by hand if nobody should install it",
-            version=places[version],
+            version=indexes[version],
         )
 
 
 def form_findings(odd: Sequence[str], *, canonical: bool) -> Iterator[MetadataFinding]:
-    """What is odd about the bytes and the keys."""
     if not canonical:
         yield MetadataFinding(
             code=ProblemCode.METADATA_FORM,
@@ -186,49 +202,49 @@ def form_findings(odd: Sequence[str], *, canonical: bool) -> Iterator[MetadataFi
             message="its bytes are not those that the registry's tools would write for it",
             hint="a tool that writes the whole file changes more than it means to; a backfill edits it as text",
         )
-    for each in odd:
-        yield MetadataFinding(code=ProblemCode.METADATA_FORM, severity=Severity.WARNING, message=each)
+    for message in odd:
+        yield MetadataFinding(code=ProblemCode.METADATA_FORM, severity=Severity.WARNING, message=message)
 
 
 def _hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-    again = "compute it again from the package"
+    hint = "compute it again from the package"
     if not Hash(f"{ZH}:{target.shasum}").usable:
-        wrong = "64 characters" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
-        message = f"its shasum is not {wrong}, so the clients refuse every package"
+        expected = "64 characters" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
+        message = f"its shasum is not {expected}, so the clients refuse every package"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, _BUMP)
     if target.shasum == EMPTY_DIGEST or target.h1 == EMPTY_H1:
         message = "its hash is that of no content at all, as of a file that was missing"
-        yield (ProblemCode.METADATA_EMPTY, Severity.ERROR, message, again)
+        yield (ProblemCode.METADATA_EMPTY, Severity.ERROR, message, hint)
     if target.h1 and not (target.h1.startswith(f"{H1}:") and Hash(target.h1).usable):
         message = f"its h1 “{target.h1[:80]}” is none, so it can never match"
-        yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, again)
+        yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
     if (target.size or 0) < 0:
-        yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"its size is {target.size}", again)
+        yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"its size is {target.size}", hint)
     if target.half_filled:
-        there, missing = ("h1", "size") if target.h1 else ("size", "h1")
-        message = f"it has {'an' if target.h1 else 'a'} {there} and no {missing}"
-        yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, again)
+        present, missing = ("h1", "size") if target.h1 else ("size", "h1")
+        message = f"it has {'an' if target.h1 else 'a'} {present} and no {missing}"
+        yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
 
 
 def _repeated(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-    for what, values in (
+    for field_name, values in (
         ("shasum", [package.shasum for package in version.packages]),
         ("h1", [package.h1 for package in version.packages]),
     ):
-        for value in _twice([each for each in values if each]):
-            message = f"two targets of {version.version} have the {what} {value[:80]}"
+        for value in _twice([digest for digest in values if digest]):
+            message = f"two targets of {version.version} have the {field_name} {value[:80]}"
             hint = "clients may crash over it; find out which platform the package is for"
             yield (ProblemCode.METADATA_REPEATED, Severity.ERROR, message, hint)
 
 
 def _folders(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
     urls = [*(package.download_url for package in version.packages), version.shasums_url, version.shasums_signature_url]
-    folders = list(dict.fromkeys(url.rpartition("/")[0] for url in urls if url))
-    if len(folders) > 1:
-        message = f"the URLs of {version.version} lead to {len(folders)} folders, as {folders[1][:200]}"
+    directories = list(dict.fromkeys(url.rpartition("/")[0] for url in urls if url))
+    if len(directories) > 1:
+        message = f"the URLs of {version.version} lead to {len(directories)} folders, as {directories[1][:200]}"
         yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "a release lies in one folder")
-    elif folders and version.version not in folders[0]:
-        message = f"the URLs of {version.version} do not name the version: {folders[0][:200]}"
+    elif directories and version.version not in directories[0]:
+        message = f"the URLs of {version.version} do not name the version: {directories[0][:200]}"
         yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "look whether it is another release")
 
 

@@ -1,6 +1,6 @@
-"""What metadata files say of each other: the same URL, and the same digest, mean the same bytes wherever they stand.
+"""Check that the same URL or checksum describes the same package in every metadata file.
 
-So two namespaces that list the same packages, such as `hashicorp/X` and `opentofu/X`, check each other.
+This lets namespaces that share packages, such as `hashicorp/X` and `opentofu/X`, validate each other.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _DIGEST: Final = 12
-"""Bytes of what stands for a text; among so few texts no two have the same."""
+"""Long enough to avoid collisions at the scale of a registry."""
 _Seen = tuple[bytes, int, int, int]
-"""What was said, and the places of the file, the version and the target."""
+"""A value's digest, and the indexes of its file, version and target."""
 
 
 class AcrossFiles:
-    """Takes in one file after the other and keeps only digests of what they say."""
+    """Compares files incrementally, storing only digests to limit memory use."""
 
     def __init__(self) -> None:
         self._files: list[str] = []
@@ -31,8 +31,8 @@ class AcrossFiles:
         self._size_of_zh: dict[bytes, _Seen] = {}
 
     def findings(self, path: str, metadata: ProviderMetadata) -> Iterator[MetadataFinding]:
-        """What the file says otherwise than those before it."""
-        number = len(self._files)
+        """Yield conflicts between this file and those checked earlier."""
+        file_index = len(self._files)
         self._files.append(path)
         other = self._paths.setdefault(path.lower(), path)
         if other != path:
@@ -42,29 +42,29 @@ class AcrossFiles:
                 message=f"its path is that of {other} but for the case, and published paths are in lower case",
                 hint="one of the two is never seen; find out which, and remove it",
             )
-        for place, version in enumerate(metadata.listed):
-            for at, target in enumerate(version.packages):
-                for what, before in self._differing(target, (number, place, at)):
+        for version_index, version in enumerate(metadata.listed):
+            for target_index, target in enumerate(version.packages):
+                for description, earlier_index in self._differing(target, (file_index, version_index, target_index)):
                     yield MetadataFinding(
                         code=ProblemCode.METADATA_CONTRADICTION,
                         severity=Severity.ERROR,
-                        message=f"{version.version} {target.platform}: {what} than in {self._files[before]}",
+                        message=f"{version.version} {target.platform}: {description} than in {self._files[earlier_index]}",
                         hint="at most one of them is right: compute it again from the package",
-                        version=place,
-                        target=at,
+                        version=version_index,
+                        target=target_index,
                     )
 
     def _differing(self, target: Target, where: tuple[int, int, int]) -> Iterator[tuple[str, int]]:
         url, zh = _short(target.download_url), _short(target.shasum)
-        told = [("its URL has another shasum", self._zh_of_url, url, zh)]
+        checks = [("its URL has another shasum", self._zh_of_url, url, zh)]
         if target.h1:
-            told.append(("its shasum has another h1", self._h1_of_zh, zh, _short(target.h1)))
+            checks.append(("its shasum has another h1", self._h1_of_zh, zh, _short(target.h1)))
         if target.size:
-            told.append(("its shasum has another size", self._size_of_zh, zh, _short(str(target.size))))
-        for what, known, key, value in told:
-            seen = known.setdefault(key, (value, *where))
+            checks.append(("its shasum has another size", self._size_of_zh, zh, _short(str(target.size))))
+        for description, index, key, value in checks:
+            seen = index.setdefault(key, (value, *where))
             if seen[0] != value:
-                yield what, seen[1]
+                yield description, seen[1]
 
 
 def _short(text: str) -> bytes:

@@ -1,6 +1,4 @@
-"""Fills hashes and sizes into a metadata file, as text: the rest stays byte for byte, and nothing
-that is there is ever written over.
-"""
+"""Insert hashes and sizes into a metadata file, preserving existing values and all other bytes."""
 
 from __future__ import annotations
 
@@ -21,12 +19,12 @@ _UNFILLED_SIZE = frozenset({b"0", b"null"})
 
 
 class Fill(Struct, frozen=True, kw_only=True):
-    """What one target gets."""
+    """The values to write into one target."""
 
     version: int
-    """Its place in the list of versions."""
+    """Index into `versions`."""
     target: int
-    """Its place in the version's list of targets."""
+    """Index into the version's `targets`."""
     h1: str
     size: int
 
@@ -38,13 +36,12 @@ class _Edit(Struct, frozen=True):
 
 
 def filled(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool = False) -> bytes:
-    """The bytes of the file with the fills.
+    """Return the file with `fills` applied.
 
-    With `every_target`, each other target gets both keys as well, with the values that mean “not filled”, as the
-    registry's own tools write them.
+    `every_target` also adds empty `h1` and `size` keys to the other targets, as the registry's tools do.
 
-    Raises MetadataError for a file whose places cannot be told without doubt. Raises MetadataEditError where a fill
-    would replace a value, or where the result, read again, says anything beside the fills.
+    Raises MetadataError if the file is ambiguous, and MetadataEditError if an edit would overwrite a value or change
+    anything else.
     """
     canonical = is_canonical(data)
     if every_target and not canonical:
@@ -52,18 +49,18 @@ def filled(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool 
             f"{path} is not in the form that the registry's tools write, so it cannot be written in that form",
             hint="fill it without --mode canonical: then the rest of it stays as it is",
         )
-    wanted = {(fill.version, fill.target): fill for fill in fills}
+    pending = {(fill.version, fill.target): fill for fill in fills}
     edits: list[_Edit] = []
-    for place, version in enumerate(spans_of(data, path)):
-        for at, target in enumerate(version.targets):
-            fill = wanted.pop((place, at), None)
+    for version_index, version in enumerate(spans_of(data, path)):
+        for target_index, target in enumerate(version.targets):
+            fill = pending.pop((version_index, target_index), None)
             if fill is not None or every_target:
                 edits += _edits(data, target, fill, path)
-    if wanted:
-        raise MetadataEditError(f"{path} has no target for {len(wanted)} of the values that were to be filled in")
-    new = _applied(data, edits)
-    _check(data, new, fills, path, canonical=canonical)
-    return new
+    if pending:
+        raise MetadataEditError(f"{path} has no target for {len(pending)} of the values that were to be filled in")
+    updated = _applied(data, edits)
+    _check(data, updated, fills, path, canonical=canonical)
+    return updated
 
 
 def _edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) -> Iterator[_Edit]:
@@ -93,50 +90,50 @@ def _edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) -> It
 
 
 def _replaced(data: bytes, member: Member, value: bytes, unfilled: frozenset[bytes], what: str) -> Iterator[_Edit]:
-    there = data[member.value : member.end]
-    if there == value:
+    existing = data[member.value : member.end]
+    if existing == value:
         return
-    if there not in unfilled:
+    if existing not in unfilled:
         raise MetadataEditError(f"{what} is filled already, with another value; nothing is ever replaced")
     yield _Edit(member.value, member.end, value)
 
 
 def _inserted(data: bytes, like: Member, name: bytes, value: bytes) -> bytes:
-    """A member as the neighbour is written: with the same blanks before it and around its colon."""
+    """Format a new member with the same whitespace as `template`."""
     return b"," + data[like.before : like.start] + name + data[like.after_name : like.value] + value
 
 
 def _applied(data: bytes, edits: Sequence[_Edit]) -> bytes:
     parts = []
-    at = 0
-    for edit in sorted(edits, key=lambda each: each.start):
-        parts += [data[at : edit.start], edit.text]
-        at = edit.end
-    return b"".join((*parts, data[at:]))
+    offset = 0
+    for edit in sorted(edits, key=lambda edit: edit.start):
+        parts += [data[offset : edit.start], edit.text]
+        offset = edit.end
+    return b"".join((*parts, data[offset:]))
 
 
 def _check(old: bytes, new: bytes, fills: Sequence[Fill], path: str, *, canonical: bool) -> None:
-    """Raise MetadataEditError unless the fills are all that the new bytes say beyond the old ones."""
+    """Raise MetadataEditError unless `fills` are the only change."""
     before, after = msgspec.json.decode(old), msgspec.json.decode(new)
-    wanted = {(fill.version, fill.target): fill for fill in fills}
-    for place, target in _targets(after):
-        fill = wanted.get(place)
+    expected = {(fill.version, fill.target): fill for fill in fills}
+    for position, target in _targets(after):
+        fill = expected.get(position)
         if fill is not None and (target.get("h1"), target.get("size")) != (fill.h1, fill.size):
             raise MetadataEditError(f"{path} would not say what was to be filled in")
-    if _without(before, wanted) != _without(after, wanted) or (canonical and not is_canonical(new)):
+    if _without(before, expected) != _without(after, expected) or (canonical and not is_canonical(new)):
         raise MetadataEditError(f"{path} would say more than what was to be filled in")
 
 
 def _targets(document: Any) -> Iterator[tuple[tuple[int, int], dict[str, Any]]]:
-    for place, version in enumerate(document.get("versions") or ()):
-        for at, target in enumerate(version.get("targets") or ()):
-            yield (place, at), target
+    for version_index, version in enumerate(document.get("versions") or ()):
+        for target_index, target in enumerate(version.get("targets") or ()):
+            yield (version_index, target_index), target
 
 
 def _without(document: Any, wanted: Mapping[tuple[int, int], Fill]) -> Any:
-    """The document without the values that are filled; a value for “not filled” and none are the same."""
-    for place, target in _targets(document):
+    """Remove newly filled and empty `h1` and `size` values in place."""
+    for position, target in _targets(document):
         for name in ("h1", "size"):
-            if place in wanted or not target.get(name):
+            if position in wanted or not target.get(name):
                 target.pop(name, None)
     return document

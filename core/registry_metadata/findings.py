@@ -1,4 +1,4 @@
-"""What an audit of a registry's metadata finds, as a value."""
+"""A finding from a registry metadata audit."""
 
 from __future__ import annotations
 
@@ -9,14 +9,12 @@ from lockwarden.core.values.severity import Severity
 
 
 class MetadataFinding(Struct, frozen=True, kw_only=True):
-    """One thing to tell of a metadata file."""
-
     code: ProblemCode
     severity: Severity
     message: str
-    """One sentence without a full stop; hostile text."""
+    """May contain untrusted text."""
     hint: str = ""
     version: int | None = None
-    """The place of the version that it is about; None where it is about the file."""
+    """The version's index. None if the finding applies to the whole file."""
     target: int | None = None
-    """The place of the target in it."""
+    """The target's index within the version."""

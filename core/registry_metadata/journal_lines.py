@@ -1,7 +1,6 @@
-"""The journal of a backfill: one line for each package that was looked at, and what several journals say together.
+"""The backfill journal format: one JSON line per processed package.
 
-It is the only state of a backfill. Metadata files are only ever filled from it, so that whoever has the old files and
-the journal can make the new ones again.
+The journal is a backfill's only state, so the original files plus the journal reproduce the updated files.
 """
 
 from __future__ import annotations
@@ -19,44 +18,41 @@ from lockwarden.core.values.hashes import H1, ZH, Hash
 
 
 class State(StrEnum):
-    """How the work on one package ended."""
+    """The outcome of processing a package."""
 
     DONE = "done"
     CONFLICT = "conflict"
-    """The bytes are the right ones, and a size or hash that a file has already is not theirs."""
+    """The checksum matches, but the metadata's existing `h1` or size does not."""
     CHANGED = "changed"
-    """What is given out there is not what the file has the digest of: the release was made anew, or a page of errors
-    stands in its place."""
+    """Checksum mismatch: the release was replaced, or the server returned an error page."""
     CORRUPT = "corrupt"
-    """The bytes are the right ones, and no archive that has an `h1`."""
+    """The checksum matches, but no `h1` can be computed from the archive."""
     MISSING = "missing"
-    """The server says that it does not have it."""
+    """HTTP 404 or 410."""
     FORBIDDEN = "forbidden"
-    """The server does not give it to us."""
+    """HTTP 401 or 403."""
     TOO_LARGE = "too-large"
-    """A limit of this program's own."""
+    """Exceeds one of Lockwarden's limits."""
     THROTTLED = "throttled"
-    """The host limits how often it is asked."""
     FAILED = "failed"
-    """It could not be had this time."""
+    """A possibly transient failure."""
 
     @property
     def final(self) -> bool:
-        """Whether it is not looked at again unless somebody says so."""
+        """Whether the package is retried only on request."""
         return self not in {State.THROTTLED, State.FAILED}
 
     @property
     def objects(self) -> bool:
-        """Whether a person has to see to it."""
         return self in {State.CONFLICT, State.CHANGED, State.CORRUPT}
 
 
 _PRECEDENCE: Final = (State.DONE, State.CONFLICT)
-"""What the bytes are is known for ever once they were seen; of everything else, the last word counts."""
+"""These results are permanent. For other states, the latest line wins."""
 
 
 class Subject(Struct, frozen=True, order=True):
-    """What a package serves."""
+    """A provider version and platform that uses a package."""
 
     provider: str
     """`namespace/name`."""
@@ -65,22 +61,22 @@ class Subject(Struct, frozen=True, order=True):
 
 
 class JournalLine(Struct, frozen=True, kw_only=True):
-    """What became of one package, with the evidence for it."""
+    """The result and download details for one package."""
 
     key: str
     url: str
-    """As the metadata file has it."""
+    """As listed in the metadata."""
     zh_expected: str
     state: State
     reason: str = ""
-    """Why it is not done; hostile text."""
+    """Explains a state other than DONE. May contain untrusted text."""
     zh: str = ""
     size: Size = 0
-    """Bytes that were counted, not announced."""
+    """Bytes received, regardless of Content-Length."""
     h1_archive: str = ""
-    """The value that is filled in."""
+    """The value written to the metadata."""
     h1_dir: str = ""
-    """What a client computes of the unpacked package."""
+    """The hash that `init` computes from the extracted package."""
     entries: int = 0
     unpacked: int = 0
     dir_entries: int = 0
@@ -95,7 +91,7 @@ class JournalLine(Struct, frozen=True, kw_only=True):
     started: str = ""
     finished: str = ""
     attempt: int = 0
-    """Answers that it took in this run."""
+    """The number of responses received in this run."""
     subjects: tuple[Subject, ...] = ()
     tool_version: str = ""
     run_id: str = ""
@@ -103,17 +99,17 @@ class JournalLine(Struct, frozen=True, kw_only=True):
 
     @property
     def has_evidence(self) -> bool:
-        """Whether bytes with the expected digest were seen, so that the line says what they are."""
+        """Whether a download matched the expected checksum and was hashed."""
         return self.state in _PRECEDENCE
 
     @property
     def evidence(self) -> tuple[str, int, str, str]:
-        """What is true of the bytes for ever."""
+        """The values determined by the package's bytes."""
         return (self.zh, self.size, self.h1_archive, self.h1_dir)
 
     @property
     def flaw(self) -> str:
-        """Why the line cannot be believed, or the empty string."""
+        """Why the line is invalid, or an empty string."""
         if self.key != package_key(self.url, self.zh_expected):
             return "its key is not that of its URL and digest"
         if not self.has_evidence:
@@ -126,21 +122,20 @@ class JournalLine(Struct, frozen=True, kw_only=True):
 
 
 def written(line: JournalLine) -> bytes:
-    """The line as it stands in a journal, with its line feed."""
     return msgspec.json.encode(line) + b"\n"
 
 
 _READER: Final = msgspec.json.Decoder(JournalLine)
-"""Made here, by one thread: msgspec crashes where two threads are the first to read into the same types."""
+"""Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
 def whole_part(data: bytes) -> bytes:
-    """A journal without the torn line that a killed run may have left at its end."""
+    """Drop the incomplete last line that a killed run may have left."""
     return data[: data.rfind(b"\n") + 1]
 
 
 def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
-    """The lines of a journal; a torn last one is ignored. Raises MetadataError for any other that is damaged."""
+    """Parse a journal, ignoring an incomplete last line. Raises MetadataError if any other line is corrupt."""
     lines = []
     for number, text in enumerate(whole_part(data).split(b"\n")[:-1], 1):
         try:
@@ -161,36 +156,35 @@ def _damaged(name: str, number: int, why: str) -> MetadataError:
 
 
 def merged(journals: Mapping[str, Iterable[JournalLine]]) -> dict[str, JournalLine]:
-    """What journals, by their names, say of each package together.
+    """Merge named journals into one line per package.
 
-    Raises MetadataError where two lines have seen the same bytes, at whichever URLs, and computed different things from
-    them: one of the machines was wrong, and nobody knows which.
+    Raises MetadataError if two lines have different results for the same checksum, since either could be wrong.
     """
-    found: dict[str, tuple[str, JournalLine]] = {}
-    of_bytes: dict[str, tuple[str, JournalLine]] = {}
+    by_key: dict[str, tuple[str, JournalLine]] = {}
+    by_checksum: dict[str, tuple[str, JournalLine]] = {}
     for name, lines in journals.items():
         for line in lines:
             if line.has_evidence:
-                name_seen, seen = of_bytes.setdefault(line.zh, (name, line))
+                name_seen, seen = by_checksum.setdefault(line.zh, (name, line))
                 if seen.evidence != line.evidence:
                     raise _contradiction(name_seen, seen, name, line)
-            name_before, before = found.get(line.key, ("", None))
+            name_before, before = by_key.get(line.key, ("", None))
             if before is None:
-                found[line.key] = (name, line)
+                by_key[line.key] = (name, line)
             elif not (before.has_evidence and line.has_evidence):
-                found[line.key] = (name_before, before) if before.has_evidence else (name, line)
-    return {key: line for key, (_, line) in found.items()}
+                by_key[line.key] = (name_before, before) if before.has_evidence else (name, line)
+    return {key: line for key, (_, line) in by_key.items()}
 
 
 def _contradiction(name_before: str, before: JournalLine, name: str, line: JournalLine) -> MetadataError:
-    about = line.url if line.url == before.url else f"the bytes of {before.url} and {line.url}, which are the same"
+    subject = line.url if line.url == before.url else f"the bytes of {before.url} and {line.url}, which are the same"
     return MetadataError(
-        f"{name_before} and {name} contradict each other about {about}: {_told(before)}; {_told(line)}",
+        f"{name_before} and {name} contradict each other about {subject}: {_told(before)}; {_told(line)}",
         hint="compute it on a third machine, find out which of the two was wrong, and do anew all that it did; nothing"
         " was written",
     )
 
 
 def _told(line: JournalLine) -> str:
-    by = f" by {line.worker}" if line.worker else ""
-    return f"{line.h1_archive} and {line.size} bytes{by}, {line.finished or 'at no time'}"
+    worker = f" by {line.worker}" if line.worker else ""
+    return f"{line.h1_archive} and {line.size} bytes{worker}, {line.finished or 'at no time'}"

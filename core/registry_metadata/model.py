@@ -1,7 +1,7 @@
-"""What a metadata file of a registry says of one provider, as the registry's generator reads it.
+"""A read-only model of provider metadata, following `src/internal/provider` in opentofu/registry.
 
-`opentofu/registry`, `src/internal/provider`: absent, empty and zero all mean that a hash or a size is not filled. The
-bytes of the file are kept by whoever edits it; nothing is ever written from these values.
+An absent, empty or zero hash or size counts as unfilled. Edits are made to the original bytes, never by serialising
+this model.
 """
 
 from __future__ import annotations
@@ -18,13 +18,12 @@ from lockwarden.core.values.hashes import ZH, Hash
 from lockwarden.core.values.versions import Version
 
 MAX_SIZE: Final = 64 * 1024 * 1024
-"""Bytes of one file; the largest known one has two million."""
+"""Maximum file size in bytes. The largest known file is about 2 MB."""
 EMPTY_DIGEST: Final = hashlib.sha256(b"").hexdigest()
-"""What a file of no bytes would have as its SHA-256."""
 EMPTY_H1: Final = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 """The `h1` of a package without files."""
 Size = Annotated[int, msgspec.Meta(ge=-(2**63), le=2**63 - 1)]
-"""Bytes, as Go's int64: a file that says more cannot be read by the registry's tools either."""
+"""A byte count in the range of Go's int64, which the registry's tools use."""
 _PATH: Final = re.compile(r"(?:.*/)?providers/([^/]+)/([^/]+)/([^/]+)\.json\Z", re.IGNORECASE)
 
 
@@ -41,12 +40,10 @@ class Target(Struct, frozen=True, kw_only=True):
 
     @property
     def filled(self) -> bool:
-        """Whether both hash and size are there."""
         return bool(self.h1) and bool(self.size)
 
     @property
     def half_filled(self) -> bool:
-        """Whether just one of the two is there."""
         return bool(self.h1) is not bool(self.size)
 
     @property
@@ -56,12 +53,12 @@ class Target(Struct, frozen=True, kw_only=True):
 
     @property
     def key(self) -> str:
-        """The key of its package in plans and journals: the same URL with the same digest is one download."""
+        """The package key used in plans and journals."""
         return package_key(self.download_url, self.shasum)
 
     @property
     def zh(self) -> Hash | None:
-        """What its bytes should hash to; None where the file does not have a digest that bytes could have."""
+        """The expected `zh` hash. None if `shasum` is invalid or is the digest of an empty file."""
         zh = Hash(f"{ZH}:{self.shasum}")
         return zh if zh.usable and self.shasum != EMPTY_DIGEST else None
 
@@ -78,12 +75,11 @@ class MetadataVersion(Struct, frozen=True, kw_only=True):
 
     @property
     def packages(self) -> tuple[Target, ...]:
-        """The targets, none where the file has no list of them."""
         return self.targets or ()
 
     @property
     def parsed(self) -> Version | None:
-        """The version; None where it is none."""
+        """None if the version is invalid."""
         try:
             return Version.parse(self.version)
         except InvalidVersionError:
@@ -91,7 +87,7 @@ class MetadataVersion(Struct, frozen=True, kw_only=True):
 
 
 class VersionError(Struct, frozen=True, kw_only=True):
-    """A version that the registry failed to take up."""
+    """A version that the registry failed to index."""
 
     version: str = ""
     message: str = ""
@@ -99,7 +95,7 @@ class VersionError(Struct, frozen=True, kw_only=True):
 
 
 class ProviderMetadata(Struct, frozen=True, kw_only=True):
-    """One file."""
+    """The contents of one metadata file."""
 
     repository: str | None = None
     versions: tuple[MetadataVersion, ...] | None = None
@@ -108,16 +104,15 @@ class ProviderMetadata(Struct, frozen=True, kw_only=True):
 
     @property
     def listed(self) -> tuple[MetadataVersion, ...]:
-        """The versions, none where the file has no list of them."""
         return self.versions or ()
 
 
 _READER: Final = msgspec.json.Decoder(ProviderMetadata)
-"""Made here, by one thread: msgspec crashes where two threads are the first to read into the same types."""
+"""Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
 def read_metadata(data: bytes, path: str) -> ProviderMetadata:
-    """Read a file; `path` is for the message. Raises MetadataError."""
+    """Parse a metadata file. Raises MetadataError, mentioning `path`."""
     if len(data) > MAX_SIZE:
         raise MetadataError(f"{path} has {len(data)} bytes, the limit is {MAX_SIZE}")
     try:
@@ -129,11 +124,11 @@ def read_metadata(data: bytes, path: str) -> ProviderMetadata:
 
 
 def provider_of(path: str) -> tuple[str, str] | None:
-    """Namespace and name of the provider that a path is of, as they are spelt; None for another kind of file."""
+    """Return the provider's namespace and name as written, or None if this is not a metadata path."""
     match = _PATH.match(path)
     return None if match is None else (match[2], match[3])
 
 
 def package_key(url: str, shasum: str) -> str:
-    """The key of the package at a URL with a SHA-256: equal for equal pairs, and for no others."""
+    """Return a unique key for a URL and SHA-256 pair."""
     return hashlib.sha256(f"{url}\n{shasum}".encode("utf-8", "surrogatepass")).hexdigest()

@@ -1,4 +1,4 @@
-"""What a backfill has to fetch, counted before anything is asked: which packages, in which order, for which targets."""
+"""Plan which packages a backfill downloads and in what order, without network access."""
 
 from __future__ import annotations
 
@@ -14,34 +14,34 @@ from lockwarden.core.registry_metadata.model import MetadataVersion, ProviderMet
 from lockwarden.core.registry_metadata.shards import Shard
 
 _REPOSITORY_PARTS: Final = 2
-"""How many parts of a URL's path name a repository, as in `/owner/name/releases/…`."""
+"""Path segments that identify a repository, as in `/owner/name/releases/…`."""
 
 
 class PlannedPackage(Struct, frozen=True, kw_only=True):
-    """One package that is to be fetched once, whatever it serves."""
+    """A single download, which may serve several targets."""
 
     key: str
     url: str
     shasum: str
     subjects: tuple[Subject, ...]
     claims: tuple[tuple[str, int], ...] = ()
-    """What targets that are half filled have already: an `h1` or an empty text, a size or 0."""
+    """The `h1` and size of half-filled targets. The missing value is empty or 0."""
     estimate: int = 0
-    """Bytes: as a target says, or as packages of the same platform have beside it; 0 where nothing is known."""
+    """The size in bytes, taken from the target or a similar package. 0 if unknown."""
 
     @property
     def size_known(self) -> bool:
-        """Whether a target says how large it is."""
+        """Whether the metadata lists the size."""
         return any(size for _, size in self.claims)
 
     @property
     def host(self) -> str:
-        """The host that it is asked for, in small letters."""
+        """The lower-case download host."""
         return host_of_url(self.url)
 
 
 class Counts(Struct, kw_only=True):
-    """How much of a registry is filled."""
+    """Counts of filled and unfilled versions and targets."""
 
     files: int = 0
     versions: int = 0
@@ -54,7 +54,6 @@ class Counts(Struct, kw_only=True):
     unfilled: int = 0
 
     def add(self, metadata: ProviderMetadata) -> None:
-        """Count one file."""
         self.files += 1
         for version in metadata.listed:
             targets = version.packages
@@ -74,32 +73,30 @@ class Counts(Struct, kw_only=True):
 
 
 class Plan(Struct, frozen=True, kw_only=True):
-    """What is to be done."""
-
     counts: Counts
     packages: tuple[PlannedPackage, ...]
-    """In the order in which they are begun."""
+    """In download order."""
     settled: Mapping[str, int]
-    """How many packages have a line with a final state, by that state."""
+    """Counts of packages that already have a final journal entry, by state."""
     refused: Mapping[str, int]
-    """How many targets cannot be asked for, by why."""
+    """Counts of targets that cannot be downloaded, by reason."""
     in_other_shards: int = 0
 
     @property
     def known_bytes(self) -> int:
-        """What targets say of the sizes of packages that are to be fetched."""
+        """The total of the sizes listed in the metadata."""
         return sum(package.estimate for package in self.packages if package.size_known)
 
     @property
     def estimated_bytes(self) -> int:
-        """Of those that nothing is known of, the mean of the others is taken."""
+        """The total download size, using the mean for packages without an estimate."""
         sizes = [package.estimate for package in self.packages if package.estimate]
         mean = sum(sizes) // len(sizes) if sizes else 0
         return sum(package.estimate or mean for package in self.packages)
 
     @property
     def hosts(self) -> Mapping[str, int]:
-        """How many packages are asked of each host, the most first."""
+        """Package counts by host, largest first."""
         return dict(Counter(package.host for package in self.packages).most_common())
 
 
@@ -120,7 +117,7 @@ class _Draft:
 
 
 class Planner:
-    """Takes in one file after the other, and keeps only what is to be done."""
+    """Builds a plan incrementally, retaining only the pending packages."""
 
     def __init__(
         self,
@@ -130,7 +127,7 @@ class Planner:
         allowed_hosts: Collection[str] = (),
         shard: Shard | None = None,
     ) -> None:
-        """`journal` is what was done already. Without `allowed_hosts` every host may be asked."""
+        """`journal` holds earlier results. An empty `allowed_hosts` allows all hosts."""
         self._journal = journal
         self._reopened = frozenset(reopened)
         self._hosts = frozenset(allowed_hosts)
@@ -142,7 +139,7 @@ class Planner:
         self.counts = Counts()
 
     def add(self, provider: str, metadata: ProviderMetadata) -> None:
-        """Take in the file of a provider, `namespace/name`."""
+        """Add the unfilled targets of `provider` (`namespace/name`)."""
         self.counts.add(metadata)
         sizes = _Sizes(metadata)
         for version in metadata.listed:
@@ -178,10 +175,10 @@ class Planner:
         return ""
 
     def plan(self) -> Plan:
-        """The plan for all files that were taken in.
+        """Order the packages round-robin by repository, newest versions first.
 
-        It goes in rounds: the newest version of every repository, then the next of each. Within a round the large
-        packages come first. So a run that is stopped has covered all repositories alike, and none gets a burst.
+        Each round starts with its largest packages. An interrupted run therefore covers repositories evenly, and none
+        receives a burst of requests.
         """
         by_repository: dict[str, list[tuple[_Draft, PlannedPackage]]] = defaultdict(list)
         for key, draft in self._drafts.items():
@@ -206,16 +203,16 @@ class Planner:
 def _rounds(by_repository: Mapping[str, list[tuple[_Draft, PlannedPackage]]]) -> Iterator[PlannedPackage]:
     queues: list[list[PlannedPackage]] = []
     for name in sorted(by_repository):
-        found = sorted(by_repository[name], key=lambda each: (-each[1].estimate, each[1].key))
-        found.sort(key=lambda each: each[0].position, reverse=True)
-        queues.append([package for _, package in found])
-    for place in range(max(map(len, queues), default=0)):
-        one_round = [queue[place] for queue in queues if place < len(queue)]
+        entries = sorted(by_repository[name], key=lambda entry: (-entry[1].estimate, entry[1].key))
+        entries.sort(key=lambda entry: entry[0].position, reverse=True)
+        queues.append([package for _, package in entries])
+    for index in range(max(map(len, queues), default=0)):
+        one_round = [queue[index] for queue in queues if index < len(queue)]
         yield from sorted(one_round, key=lambda package: (-package.estimate, package.key))
 
 
 class _Sizes:
-    """What the packages of a provider weigh, as far as its file says."""
+    """Estimates package sizes from the provider's other targets."""
 
     def __init__(self, metadata: ProviderMetadata) -> None:
         self._by_platform: dict[str, int] = {}
@@ -230,7 +227,7 @@ class _Sizes:
 
 
 def fill_of_versions(versions: Iterable[MetadataVersion]) -> tuple[str, ...]:
-    """For each version `filled`, `partial` or `unfilled`."""
+    """Return `filled`, `partial` or `unfilled` for each version."""
     return tuple(map(_coverage, versions))
 
 
@@ -247,7 +244,6 @@ def _repository(url: str) -> str:
 
 
 def urlsplit_or_none(url: str) -> SplitResult | None:
-    """The parts of a URL; None for what is none."""
     try:
         return urlsplit(url)
     except ValueError:
@@ -255,6 +251,6 @@ def urlsplit_or_none(url: str) -> SplitResult | None:
 
 
 def host_of_url(url: str) -> str:
-    """Host and port in small letters, without port 443; empty for what is no URL."""
+    """Return the lower-case host and port, omitting 443, or an empty string for an invalid URL."""
     parts = urlsplit_or_none(url)
     return "" if parts is None else parts.netloc.rpartition("@")[2].lower().removesuffix(":443")

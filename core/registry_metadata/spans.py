@@ -1,6 +1,6 @@
-"""Where in the bytes of a metadata file the values of each target stand, so that some can be replaced.
+"""Locate the byte offsets of target fields in a metadata file.
 
-The bytes are JSON already; what is refused here are files that two readers could understand differently.
+The input must be valid JSON. Files that parsers could interpret differently are rejected.
 """
 
 from __future__ import annotations
@@ -19,39 +19,36 @@ _TOKEN: Final = re.compile(rb'[ \t\n\r]*("(?:[^"\\]|\\.)*"|[{}\[\],:]|[^ \t\n\r{
 
 
 class Member(Struct, frozen=True, kw_only=True):
-    """One member of an object: offsets in the file."""
+    """The byte offsets of a JSON object member."""
 
     before: int
-    """Where the brace or the comma before it ends."""
+    """The end of the preceding brace or comma."""
     start: int
-    """Where its name begins."""
+    """The start of the name."""
     after_name: int
-    """Where its name ends."""
     value: int
-    """Where its value begins."""
+    """The start of the value."""
     end: int
 
 
 class TargetSpans(Struct, frozen=True, kw_only=True):
-    """The members of one target by their names."""
+    """A target's members, by name."""
 
     line: int
-    """Where it begins, from 1."""
+    """The first line, counting from 1."""
     members: dict[str, Member]
 
 
 class VersionSpans(Struct, frozen=True, kw_only=True):
-    """One version."""
-
     line: int
     targets: tuple[TargetSpans, ...]
 
 
 def spans_of(data: bytes, path: str) -> tuple[VersionSpans, ...]:
-    """The targets of each version, in the order of the file, which can be read as a metadata file.
+    """Locate the targets of each version, in file order.
 
-    Raises MetadataError where an object has a name twice, also in another case, or one of the registry's in another
-    case: Go minds no case, and takes the last of them.
+    Raises MetadataError for duplicate or wrongly capitalised keys, because Go matches keys case-insensitively and uses
+    the last one.
     """
     return _Scanner(data, path).versions()
 
@@ -62,18 +59,18 @@ class _Scanner:
         self._path = path
         self._at = 0
         self._start = 0
-        """Where the token begins that was read last."""
+        """The offset of the last token read."""
         self._line, self._counted = 1, 0
 
     def versions(self) -> tuple[VersionSpans, ...]:
-        found: list[VersionSpans] = []
+        spans: list[VersionSpans] = []
         self._next()
         for name, member in self._members(FILE_KEYS):
             if name == "versions":
-                found = [self._version() for _ in self._elements(member)]
+                spans = [self._version() for _ in self._elements(member)]
             else:
                 self._skip()
-        return tuple(found)
+        return tuple(spans)
 
     def _version(self) -> VersionSpans:
         line = self._line_at(self._start)
@@ -94,7 +91,7 @@ class _Scanner:
         return TargetSpans(line=line, members=members)
 
     def _members(self, known: Collection[str]) -> Iterator[tuple[str, Member]]:
-        """The members of the object whose brace was just read; its value begins with the token that was read last."""
+        """Yield the members of the current object, pausing after the first token of each value."""
         names: set[str] = set()
         while True:
             before = self._at
@@ -105,13 +102,13 @@ class _Scanner:
                 continue
             name = str(msgspec.json.decode(token))
             start, after = self._start, self._at
-            folded = name.casefold()  # as Go compares names: to it, U+017F is an s
-            doubt = "stands twice in one object" if folded in names else ""
-            if not doubt and folded in known and name not in known:
-                doubt = f"is “{folded}” to the registry's tools, which mind no case"
-            if doubt:
+            folded = name.casefold()  # matches Go, which folds U+017F to "s"
+            ambiguity = "stands twice in one object" if folded in names else ""
+            if not ambiguity and folded in known and name not in known:
+                ambiguity = f"is “{folded}” to the registry's tools, which mind no case"
+            if ambiguity:
                 raise MetadataError(
-                    f"{self._path}:{self._line_at(start)}: “{name[:80]}” {doubt}, so readers may differ in what it"
+                    f"{self._path}:{self._line_at(start)}: “{name[:80]}” {ambiguity}, so readers may differ in what it"
                     " says",
                     hint="have whoever wrote the file correct it; nothing is written into it",
                 )
@@ -121,7 +118,7 @@ class _Scanner:
             yield name, Member(before=before, start=start, after_name=after, value=self._start, end=self._at)
 
     def _elements(self, member: Member) -> Iterator[None]:
-        """Stop at the first token of each element of a list; `null` has none."""
+        """Pause at the first token of each array element. `null` has no elements."""
         if self._data[member.value : member.end] != b"[":
             return
         while (token := self._next()) != b"]":
@@ -129,7 +126,7 @@ class _Scanner:
                 yield
 
     def _skip(self) -> None:
-        """Go to the end of the value whose first token was read last."""
+        """Skip the rest of the current value."""
         depth = 0
         token = self._data[self._start : self._at]
         while True:
@@ -146,7 +143,7 @@ class _Scanner:
         return match[1]
 
     def _line_at(self, offset: int) -> int:
-        """The line of an offset that is not before the last one that was asked for."""
+        """Return the line number at `offset`. Offsets must not decrease between calls."""
         self._line += self._data.count(b"\n", self._counted, offset)
         self._counted = offset
         return self._line

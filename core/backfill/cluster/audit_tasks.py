@@ -1,4 +1,4 @@
-"""Packages of an audit, as a worker looks at them: data goes in and comes out, and nothing of it stays there."""
+"""Worker tasks that download and hash packages for an audit. Workers persist nothing."""
 
 from __future__ import annotations
 
@@ -24,17 +24,17 @@ from lockwarden.core.values.hashes import Hash
 
 
 class AuditWork(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """How the packages of one run are to be fetched, here or by a worker elsewhere."""
+    """Download settings sent to the workers of one audit."""
 
     http: HttpSettings
     here: bool
-    """Whether workers are on the machine of whoever asks: then its certificates and proxies are theirs."""
+    """True for local workers, which inherit the coordinator's certificates and proxies."""
     run: str
-    """No two runs have the same, so that none is handed what another one was told."""
+    """A unique ID, so that runs never share results."""
 
 
 class _Answer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """What a worker says of one package: what it is, or why that is not known."""
+    """The hashes of one package, or the error that prevented hashing."""
 
     asked: AskedPackage
     package: WrittenPackage | None = None
@@ -44,7 +44,7 @@ class _Answer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
 _WORK: Final = msgspec.json.Decoder(AuditWork)
 _ASKED: Final = msgspec.json.Decoder(AskedPackage)
 _ANSWER: Final = msgspec.json.Decoder(_Answer)
-"""Made here, by one thread: msgspec crashes where two threads are the first to read into the same types."""
+"""Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
 
 class _Open(Struct, frozen=True):
@@ -53,17 +53,18 @@ class _Open(Struct, frozen=True):
 
 
 OPEN: Final[HeldOpen[_Open]] = HeldOpen()
-"""In this process."""
 
 
 def look_at(settings: bytes, asked: bytes, place: WorkRuntime) -> bytes:
-    """Fetch one package and hash it; what it is, or why that is not known, as bytes. Blocks."""
-    wanted = _ASKED.decode(asked)
-    return OPEN.run(settings, lambda: _opened(_WORK.decode(settings), place), lambda opened: _looked(opened, wanted))
+    """Download and hash one package, and return the encoded response. Blocks."""
+    request = _ASKED.decode(asked)
+    return OPEN.run(
+        settings, lambda: _opened(_WORK.decode(settings), place), lambda resources: _looked(resources, request)
+    )
 
 
 def close_audit(settings: bytes) -> None:
-    """Let go of what is open for a run that is over. Blocks."""
+    """Release the resources of a finished audit. Blocks."""
     OPEN.close(settings)
 
 
@@ -71,14 +72,14 @@ def close_audit(settings: bytes) -> None:
 async def _opened(work: AuditWork, place: WorkRuntime) -> AsyncIterator[_Open]:
     settings = work.http
     if not work.here:
-        own = HttpSettings.from_environment(place.environ, proxies=place.proxies())
+        worker_settings = HttpSettings.from_environment(place.environ, proxies=place.proxies())
         settings = replace(
             settings,
-            ca_file=own.ca_file,
-            ca_folders=own.ca_folders,
-            client_certificate=own.client_certificate,
-            client_key=own.client_key,
-            proxies=own.proxies,
+            ca_file=worker_settings.ca_file,
+            ca_folders=worker_settings.ca_folders,
+            client_certificate=worker_settings.client_certificate,
+            client_key=worker_settings.client_key,
+            proxies=worker_settings.proxies,
         )
     client = HttpClient(settings, now=place.now, transport=place.transport)
     async with client as http, PackageStore(place.scratch, now=place.now) as store:
@@ -97,26 +98,26 @@ async def _looked(opened: _Open, asked: AskedPackage) -> bytes:
 
 
 def package_of(answer: bytes, asked: AskedPackage) -> KnownPackage:
-    """What a worker said of the package that it was asked for.
+    """Decode and validate a worker's response to `request`.
 
-    Raises the SourceError that it met, and ToolError for what is no answer to just this question.
+    Re-raises the worker's SourceError. Raises ToolError if the response is invalid or belongs to another request.
     """
     try:
-        given = _ANSWER.decode(answer)
-        known = None if given.package is None else given.package.known()
+        response = _ANSWER.decode(answer)
+        package = None if response.package is None else response.package.known()
     except (msgspec.MsgspecError, RecursionError, TypeError, ValueError, OverflowError) as error:
         raise _unbelievable(f"it is no answer about a package: {error}") from error
-    if given.asked != asked:
+    if response.asked != asked:
         raise _unbelievable("it is about another package")
-    failure = given.failure
-    if failure is not None and given.package is None:
+    failure = response.failure
+    if failure is not None and response.package is None:
         raise failure.error()
-    if known is None or failure is not None:
+    if package is None or failure is not None:
         raise _unbelievable("it contradicts itself")
-    claimed = () if known.facts is None else (known.facts.h1_archive, known.facts.h1_directory)
-    if known.size < 0 or not all(each is None or Hash(each.text).usable for each in (known.zh, *claimed)):
+    claimed = () if package.facts is None else (package.facts.h1_archive, package.facts.h1_directory)
+    if package.size < 0 or not all(hash_ is None or Hash(hash_.text).usable for hash_ in (package.zh, *claimed)):
         raise _unbelievable("it has a hash or a size that no package could have")
-    return replace(known, computed_on=None, givers={})
+    return replace(package, computed_on=None, givers={})
 
 
 def _unbelievable(why: str) -> ToolError:

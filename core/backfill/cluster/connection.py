@@ -1,4 +1,4 @@
-"""Opens the way to a cluster: local workers, or those of a scheduler, of the same versions as this process."""
+"""Start or connect to a Dask cluster, and check that its versions match this process."""
 
 from __future__ import annotations
 
@@ -21,32 +21,31 @@ from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import ToolError
 
 _PATIENCE: Final = 30.0
-"""Seconds until the first worker has to be there."""
+"""Seconds to wait for the first worker."""
 _PARTING: Final = 1.0
-"""Seconds that workers get to let go of what they kept open."""
+"""Seconds to wait for workers to release their resources."""
 
 
 class ClusterPlace(Struct, frozen=True, kw_only=True):
-    """Which cluster: so many workers of this machine, or that of a scheduler."""
+    """A number of local workers, or the address of a scheduler."""
 
     workers: int | None = None
     address: str = ""
     scratch: Path | None = None
-    """Where the workers of this machine keep packages until they are hashed; None for a temporary folder."""
+    """Download directory for local workers. None uses a temporary directory."""
 
 
 @asynccontextmanager
 async def opened_cluster(
     settings: WorkSettings, tasks: ClusterTasks, cluster: ClusterPlace
 ) -> AsyncIterator[ClusterEngine]:
-    """An engine for a backfill, until the block ends; then the workers of this machine are gone.
+    """Yield a backfill engine, and stop any local workers on exit.
 
-    Raises ToolError when `distributed` is missing, and when no scheduler or no worker is there, or one of another
-    version.
+    Raises ToolError if `distributed` is not installed, the scheduler or workers are missing, or versions differ.
     """
-    async with _opened(tasks, cluster, most=settings.hosts.running, threads=AHEAD) as (client, seats):
+    async with _opened(tasks, cluster, most=settings.hosts.running, threads=AHEAD) as (client, slots):
         client.subscribe_topic(PAUSES, _pauses_to_all(client, tasks))
-        engine = ClusterEngine(client, settings, tasks, seats)
+        engine = ClusterEngine(client, settings, tasks, slots)
         try:
             yield engine
         finally:
@@ -57,13 +56,10 @@ async def opened_cluster(
 async def opened_packages(
     settings: HttpSettings, tasks: ClusterTasks, cluster: ClusterPlace, *, jobs: int
 ) -> AsyncIterator[ClusterPackages]:
-    """Workers for the packages of an audit, until the block ends; it asks for so many `jobs` at a time.
-
-    Raises ToolError as `opened_cluster` does.
-    """
+    """Yield a package fetcher sized for `jobs` concurrent downloads. Raises ToolError like `open_backfill_cluster`."""
     threads = -(-jobs // (cluster.workers or 1))
-    async with _opened(tasks, cluster, most=settings.packages_per_host, threads=threads) as (client, seats):
-        packages = ClusterPackages(client, settings, tasks, seats, here=cluster.workers is not None)
+    async with _opened(tasks, cluster, most=settings.packages_per_host, threads=threads) as (client, slots):
+        packages = ClusterPackages(client, settings, tasks, slots, here=cluster.workers is not None)
         try:
             yield packages
         finally:
@@ -71,7 +67,7 @@ async def opened_packages(
 
 
 async def _parted(client: Any, tasks: ClusterTasks, settings: bytes) -> None:
-    with suppress(Exception):  # a worker that does not hear of it lets go by itself, after a while (`held`)
+    with suppress(Exception):  # workers that miss this call clean up after an idle timeout
         await asyncio.wait_for(client.run(tasks.end, settings, on_error="ignore"), _PARTING)
 
 
@@ -79,10 +75,7 @@ async def _parted(client: Any, tasks: ClusterTasks, settings: bytes) -> None:
 async def _opened(
     tasks: ClusterTasks, cluster: ClusterPlace, *, most: int, threads: int
 ) -> AsyncIterator[tuple[Any, Seats]]:
-    """A client of Dask and its seats, of which there are at most so many; a local worker has so many threads.
-
-    Raises ToolError when `distributed` is missing, when no scheduler or no worker is there, or of another version.
-    """
+    """Yield a Dask client and up to `max_slots` worker slots. `threads` applies to each local worker."""
     try:
         import dask
         import distributed as installed
@@ -91,19 +84,19 @@ async def _opened(
             "a run on several workers needs Dask's “distributed”, which is not installed",
             hint="install lockwarden with its extra “cluster”: pip install './lockwarden[cluster]' for a checkout",
         ) from error
-    distributed: Any = installed  # it has hardly any types
+    distributed: Any = installed  # mostly untyped
     logging.getLogger("distributed").setLevel(logging.CRITICAL)
     async with AsyncExitStack() as stack:
-        place: Any = cluster.address
+        target: Any = cluster.address
         if cluster.workers is not None:
-            # Nobody else on this machine may hand work to it, and no module comes from the current folder.
+            # Stop other local users from submitting tasks, and workers from importing from the current directory.
             scratch = stack.enter_context(
                 tempfile.TemporaryDirectory(prefix="lockwarden-", dir=cluster.scratch, ignore_cleanup_errors=True)
             )
-            of_workers = {
+            dask_config = {
                 "distributed.nanny.pre-spawn-environ.PYTHONSAFEPATH": "1",
                 "distributed.logging.distributed": "critical",
-                # Nothing is served to whoever asks, and nothing watches how the work is done.
+                # Disable the HTTP endpoints and minimise monitoring.
                 "distributed.scheduler.http.routes": [],
                 "distributed.worker.http.routes": [],
                 "distributed.worker.profile.enabled": False,
@@ -112,10 +105,10 @@ async def _opened(
                 "distributed.admin.tick.interval": "1s",
                 "temporary-directory": scratch,
             }
-            stack.enter_context(dask.config.set(of_workers))
+            stack.enter_context(dask.config.set(dask_config))
             local = _local_cluster(distributed, cluster.workers, scratch, threads=threads)
-            place = await stack.enter_async_context(local)
-        client = await stack.enter_async_context(_connected(distributed, place))
+            target = await stack.enter_async_context(local)
+        client = await stack.enter_async_context(_connected(distributed, target))
         await _same_versions(client, tasks, distributed.__version__)
         yield client, Seats(client, sorted(await alive_workers(client))[:most])
 
@@ -137,7 +130,7 @@ async def _local_cluster(distributed: Any, workers: int, scratch: str, *, thread
             silence_logs=logging.CRITICAL,
             local_directory=scratch,
         )
-    except Exception as error:  # distributed raises what its processes and transports do
+    except Exception as error:  # distributed propagates process and transport errors
         raise ToolError(
             f"the {workers} workers on this machine cannot be started: {str(error) or type(error).__name__}",
             hint="try with fewer, or without --workers",
@@ -145,7 +138,7 @@ async def _local_cluster(distributed: Any, workers: int, scratch: str, *, thread
     try:
         yield cluster
     finally:
-        with suppress(Exception):  # all lines are in the journal by now, however its processes end
+        with suppress(Exception):  # the journal is already complete
             await cluster.close()
 
 
@@ -153,7 +146,7 @@ async def _local_cluster(distributed: Any, workers: int, scratch: str, *, thread
 async def _connected(distributed: Any, place: Any) -> AsyncIterator[Any]:
     try:
         client = await distributed.Client(place, asynchronous=True, set_as_default=False, timeout="5s")
-    except Exception as error:  # distributed hands on whatever its transports raise
+    except Exception as error:  # distributed propagates transport errors
         raise ToolError(
             f"no scheduler can be spoken to at {place}: {str(error) or type(error).__name__}",
             hint="name the address that “dask scheduler” tells, such as tcp://10.0.0.5:8786; it has to have the same"
@@ -162,7 +155,7 @@ async def _connected(distributed: Any, place: Any) -> AsyncIterator[Any]:
     try:
         yield client
     finally:
-        with suppress(Exception):  # all results are here by now, whatever becomes of the connection
+        with suppress(Exception):  # all results have already arrived
             await client.close()
 
 
@@ -172,9 +165,9 @@ async def _same_versions(client: Any, tasks: ClusterTasks, own: str) -> None:
         if asyncio.get_running_loop().time() > deadline:
             raise ToolError("the scheduler has no workers", hint="start some with “dask worker ADDRESS”")
         await asyncio.sleep(0.1)
-    found: Any = await client.get_versions()
-    for name, each in {"the scheduler": found["scheduler"], **found["workers"]}.items():
-        version = each["packages"]["distributed"] if each else own
+    versions: Any = await client.get_versions()
+    for name, node_info in {"the scheduler": versions["scheduler"], **versions["workers"]}.items():
+        version = node_info["packages"]["distributed"] if node_info else own
         if version != own:
             raise ToolError(
                 f"{name} has distributed {version}, and this machine {own}",
@@ -182,7 +175,7 @@ async def _same_versions(client: Any, tasks: ClusterTasks, own: str) -> None:
             )
     try:
         installed: Any = await client.run(tasks.versions)
-    except Exception as error:  # whatever a worker raises is raised here, its own classes too
+    except Exception as error:  # any worker exception is re-raised here
         raise ToolError(
             f"the workers cannot run lockwarden: {type(error).__name__}: {error}",
             hint=f"install lockwarden {__version__} on every worker",
@@ -196,9 +189,9 @@ async def _same_versions(client: Any, tasks: ClusterTasks, own: str) -> None:
 
 
 def _pauses_to_all(client: Any, tasks: ClusterTasks) -> Callable[[tuple[float, Any]], Any]:
-    async def told(event: tuple[float, Any]) -> None:
+    async def broadcast(event: tuple[float, Any]) -> None:
         _, message = event
-        with suppress(Exception):  # a worker that does not hear of it is told by the host itself
+        with suppress(Exception):  # a worker that misses this is throttled by the host itself
             await client.run(tasks.hold, str(message["host"]), float(message["seconds"]), on_error="ignore")
 
-    return told
+    return broadcast

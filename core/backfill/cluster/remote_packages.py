@@ -1,4 +1,4 @@
-"""Packages of an audit, looked at by the workers of a cluster: each goes out when the audit asks for it."""
+"""Submit an audit's package downloads to cluster workers on demand."""
 
 from __future__ import annotations
 
@@ -21,55 +21,54 @@ from lockwarden.core.values.urls import redacted
 
 
 class _GoneError(Exception):
-    """All who were to do it are gone, and others are there."""
+    """All workers assigned to a task have left, but others are available."""
 
 
 class ClusterPackages:
-    """Fetches packages on a cluster. Downloads from one host at the same time are those of the settings, over all."""
+    """Downloads packages on a cluster. The per-host concurrency limit applies across all workers."""
 
     def __init__(self, client: Any, settings: HttpSettings, tasks: ClusterTasks, seats: Seats, *, here: bool) -> None:
-        """`here` says that the workers are this machine's own."""
         self._client = client
         self._tasks = tasks
         self._seats = seats
         self.lasting = here
-        """What other machines say is believed for a run; facts are kept of what was computed on this one."""
+        """Only locally computed hashes are cached. Results from remote workers are trusted for one run."""
         http = replace(settings, packages_per_host=max(1, settings.packages_per_host // seats.count))
         if not here:
-            # What is of this machine, or holds secrets, stays here.
+            # Do not send local paths or secrets to remote workers.
             http = replace(http, ca_file="", ca_folders="", client_certificate="", client_key="", proxies={})
         self.shared = msgspec.json.encode(AuditWork(http=http, here=here, run=secrets.token_hex(16)))
 
     async def package(self, asked: AskedPackage) -> KnownPackage:
-        """What a package is, whichever workers come and go.
+        """Download and hash a package, retrying if workers leave or crash.
 
-        Raises the SourceError that the worker met, and ToolError when the scheduler or all workers are gone, or when a
-        worker gives something that it was not asked for.
+        Re-raises the worker's SourceError. Raises ToolError if the scheduler or all workers are lost, or if the
+        response is invalid.
         """
-        tries = deaths = 0
+        attempt = crashes = 0
         while True:
             try:
-                return package_of(await self._answer(asked, tries), asked)
+                return package_of(await self._answer(asked, attempt), asked)
             except _GoneError:
                 pass
-            except Exception as error:  # what distributed raises for killed workers is known by its name alone
+            except Exception as error:  # KilledWorker is recognised by name
                 if not killed_workers(error):
                     raise
-                deaths += 1
-                if deaths > TRIES:
+                crashes += 1
+                if crashes > TRIES:
                     raise deadly(redacted(asked.url)) from error
-            tries += 1
+            attempt += 1
 
     async def _answer(self, asked: AskedPackage, tries: int) -> bytes:
-        """One attempt. Raises _GoneError when all who might do it are gone, and what killed its workers."""
-        chosen, data = self._seats.taken, msgspec.json.encode(asked)
+        """Make one attempt. Raises _WorkersReplacedError or Dask's KilledWorker."""
+        workers, data = self._seats.taken, msgspec.json.encode(asked)
         key = hashlib.sha256(self.shared + data).hexdigest()[:32]
         future = self._client.submit(
             self._tasks.package,
             self.shared,
             data,
             key=f"lockwarden-package-{key}-{tries}",
-            workers=list(chosen) or None,
+            workers=list(workers) or None,
             allow_other_workers=False,
             pure=False,
         )
@@ -77,15 +76,15 @@ class ClusterPackages:
         try:
             while not result.done():
                 await asyncio.wait([result], timeout=LOOK)
-                if not result.done() and not await self._seats.alive() & set(chosen) and self._seats.taken:
+                if not result.done() and not await self._seats.alive() & set(workers) and self._seats.taken:
                     raise _GoneError
             try:
-                answer: bytes = result.result()
-            except (asyncio.CancelledError, Exception) as error:  # a lost task is a cancelled one
+                response: bytes = result.result()
+            except (asyncio.CancelledError, Exception) as error:  # lost tasks appear as cancelled
                 if killed_workers(error):
                     raise
                 raise not_done(error) from error
-            return answer
+            return response
         finally:
             await self._let_go(future, result)
 
@@ -94,7 +93,7 @@ class ClusterPackages:
             future.release()
             return
         result.cancel()
-        # Gathered, not awaited: how it ends does not matter, and a cancellation of the audit must not be lost.
+        # gather() discards the task's outcome without swallowing our own cancellation.
         await asyncio.gather(result, return_exceptions=True)
-        with suppress(Exception):  # nobody waits for it any more, and a scheduler that is gone has nothing to cancel
+        with suppress(Exception):  # best effort: the scheduler may be gone
             await self._client.cancel([future])

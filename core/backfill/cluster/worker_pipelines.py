@@ -1,6 +1,6 @@
-"""The pipelines of a worker process: one for each run's settings, kept open between the batches that it is handed.
+"""Worker-side pipelines, one per run, reused between batches.
 
-A batch is data and so is what it gives: nothing else of it stays, so that it may be done twice, or by another worker.
+Batches have no side effects, so any worker can safely repeat one.
 """
 
 from __future__ import annotations
@@ -19,43 +19,41 @@ from lockwarden.core.registry_metadata.plan import PlannedPackage
 _PACKAGES: Final = msgspec.json.Decoder(tuple[PlannedPackage, ...])
 _LINES: Final = msgspec.json.Decoder(tuple[JournalLine, ...])
 _SETTINGS: Final = msgspec.json.Decoder(WorkSettings)
-"""Made here, by one thread: msgspec crashes where two threads are the first to read into the same types."""
+"""Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 OPEN: Final[HeldOpen[Pipeline]] = HeldOpen()
-"""In this process."""
 
 
 def batch_as_bytes(packages: Sequence[PlannedPackage]) -> bytes:
-    """A batch as it goes to a worker."""
     return msgspec.json.encode(packages)
 
 
 def lines_of(answer: bytes) -> tuple[JournalLine, ...]:
-    """What a worker gave back. Raises msgspec.MsgspecError."""
+    """Decode the journal lines returned by a worker. Raises msgspec.MsgspecError."""
     return _LINES.decode(answer)
 
 
 def run_batch(settings: bytes, batch: bytes, place: WorkRuntime, paused: Callable[[str, float], None]) -> bytes:
-    """Look at the packages of a batch; what becomes of each, as bytes. Blocks.
+    """Process a batch and return its encoded journal lines. Blocks.
 
-    All batches of a process share connections and the limits on hosts. `paused` hears of hosts that want to be left
-    alone; it is called in another thread.
+    Batches in one process share connections and per-host limits. `on_pause` is called from another thread when a host
+    throttles requests.
     """
     packages = _PACKAGES.decode(batch)
 
-    async def work(pipeline: Pipeline) -> list[JournalLine]:
+    async def process(pipeline: Pipeline) -> list[JournalLine]:
         lines: list[JournalLine] = []
         await pipeline.run(packages, lines.append)
         return lines
 
-    lines = OPEN.run(settings, lambda: opened_pipeline(_SETTINGS.decode(settings), place, paused=paused), work)
+    lines = OPEN.run(settings, lambda: opened_pipeline(_SETTINGS.decode(settings), place, paused=paused), process)
     return msgspec.json.encode(lines)
 
 
 def hold_everywhere(host: str, seconds: float) -> None:
-    """Ask a host nothing for so many seconds from now, in all pipelines of this process."""
+    """Pause requests to `host` in every pipeline of this process."""
     OPEN.everywhere(lambda pipeline: pipeline.slots.hold(host, seconds))
 
 
 def close_pipeline(settings: bytes) -> None:
-    """Close the pipeline of a run that is over, if this process had one. Blocks."""
+    """Close the pipeline of a finished run, if there is one. Blocks."""
     OPEN.close(settings)

@@ -1,4 +1,4 @@
-"""What a worker process keeps open between two tasks, such as connections: each in an event loop of its own."""
+"""Resources that a worker reuses between tasks, each with its own event loop."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from contextlib import AbstractAsyncContextManager, AsyncExitStack
 from typing import Any, Final, Generic, TypeVar
 
 _IDLE: Final = 900.0
-"""Seconds after which nobody comes back for what is open: whoever asked was killed, or has lost the scheduler."""
+"""Seconds before an unused resource counts as abandoned by its coordinator."""
 _Open = TypeVar("_Open")
 _Result = TypeVar("_Result")
 
 
 class _Held(Generic[_Open]):
-    """Something open, in a loop whose thread ends with the process."""
+    """An open resource whose event loop runs in a daemon thread."""
 
     def __init__(self, opening: AbstractAsyncContextManager[_Open]) -> None:
         self._loop = asyncio.new_event_loop()
@@ -31,7 +31,6 @@ class _Held(Generic[_Open]):
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
     def idle(self, seconds: float) -> bool:
-        """Whether nobody works with it, and nobody has for so long."""
         return not self._working and time.monotonic() - self._ended >= seconds
 
     def begin(self) -> None:
@@ -55,7 +54,7 @@ class _Held(Generic[_Open]):
 
 
 class HeldOpen(Generic[_Open]):
-    """What is open in this process, by the settings that it was opened with. Everything here blocks; any thread may."""
+    """Open resources, keyed by their encoded settings. Methods are blocking and thread-safe."""
 
     def __init__(self) -> None:
         self._one_at_a_time = threading.Lock()
@@ -67,31 +66,31 @@ class HeldOpen(Generic[_Open]):
         opening: Callable[[], AbstractAsyncContextManager[_Open]],
         work: Callable[[_Open], Coroutine[Any, Any, _Result]],
     ) -> _Result:
-        """Do some work with what these settings mean, which is opened by the first who need it."""
+        """Run `work` with the resource for `settings`, opening it on first use."""
         with self._one_at_a_time:
-            held = self._held.get(settings)
-            if held is None:
+            resource = self._held.get(settings)
+            if resource is None:
                 self._close_idle(_IDLE)
-                held = self._held[settings] = _Held(opening())
-            held.begin()
+                resource = self._held[settings] = _Held(opening())
+            resource.begin()
         try:
-            return held.run(work)
+            return resource.run(work)
         finally:
             with self._one_at_a_time:
-                held.end()
+                resource.end()
 
     def _close_idle(self, seconds: float) -> None:
-        for settings in [key for key, held in self._held.items() if held.idle(seconds)]:
+        for settings in [key for key, resource in self._held.items() if resource.idle(seconds)]:
             self._held.pop(settings).close()
 
     def everywhere(self, call: Callable[[_Open], object]) -> None:
-        """Have something done with all that is open; nobody waits for it."""
-        for held in tuple(self._held.values()):
-            held.soon(call)
+        """Schedule `callback` on every open resource without waiting for it."""
+        for resource in tuple(self._held.values()):
+            resource.soon(call)
 
     def close(self, settings: bytes) -> None:
-        """Close what was opened with these settings, if anything was."""
+        """Close the resource for `settings`, if there is one."""
         with self._one_at_a_time:
-            held = self._held.pop(settings, None)
-        if held is not None:
-            held.close()
+            resource = self._held.pop(settings, None)
+        if resource is not None:
+            resource.close()

@@ -1,4 +1,4 @@
-"""Who of a cluster's workers may work: the limits on hosts are dealt out among as many seats, each with one worker."""
+"""Assign cluster workers to a fixed number of slots that share the per-host limits."""
 
 from __future__ import annotations
 
@@ -9,27 +9,24 @@ from typing import Any, Final
 from lockwarden.core.values.errors import ToolError
 
 LOOK: Final = 1.0
-"""Seconds between two looks at which workers there are."""
 _ALONE: Final = 60.0
-"""Seconds without any worker after which nobody is waited for any more."""
 GO_ON: Final = "what is known so far is kept; go on with the same command when the cluster is well"
 
 
 class Seats:
-    """The seats of one run. A seat is taken again only when its worker is gone."""
+    """The worker slots of one run. A slot is reassigned only after its worker leaves."""
 
     def __init__(self, client: Any, workers: Iterable[str]) -> None:
         self._client = client
         self.taken = tuple(sorted(workers))
-        """The addresses of those who sit there."""
         self.count = len(self.taken)
         self._alive = frozenset(self.taken)
         self._looked = self._seen = asyncio.get_running_loop().time()
 
     async def alive(self) -> frozenset[str]:
-        """The workers that there are, as of the last second; the seats of those that are gone went to others.
+        """Return the live workers and reassign vacant slots, polling at most once a second.
 
-        Raises ToolError when the scheduler is gone, or all workers are and have been for a minute.
+        Raises ToolError if the scheduler is unreachable or has had no workers for a minute.
         """
         now = asyncio.get_running_loop().time()
         if now - self._looked < LOOK:
@@ -40,35 +37,34 @@ class Seats:
             self._seen = now
         elif now - self._seen >= _ALONE:
             raise ToolError(f"all workers of the cluster have been gone for {now - self._seen:.0f} seconds", hint=GO_ON)
-        kept = [seat for seat in self.taken if seat in self._alive]
-        spare = sorted(self._alive - set(kept))[: self.count - len(kept)]
-        self.taken = tuple(sorted((*kept, *spare)))
+        remaining = [worker for worker in self.taken if worker in self._alive]
+        spare = sorted(self._alive - set(remaining))[: self.count - len(remaining)]
+        self.taken = tuple(sorted((*remaining, *spare)))
         return self._alive
 
 
 async def alive_workers(client: Any) -> frozenset[str]:
-    """The addresses of the workers that the scheduler knows. Raises ToolError when it does not answer."""
+    """Return the worker addresses. Raises ToolError if the scheduler is unreachable."""
     try:
-        known: Any = await client.scheduler.identity()
-    except Exception as error:  # distributed hands on whatever its transports raise
+        identity: Any = await client.scheduler.identity()
+    except Exception as error:  # distributed propagates transport errors
         raise ToolError(
             f"the scheduler does not answer any more: {str(error) or type(error).__name__}", hint=GO_ON
         ) from error
-    return frozenset(known["workers"])
+    return frozenset(identity["workers"])
 
 
 def killed_workers(error: BaseException) -> bool:
-    """Whether a task came to nothing because those who did it died of it."""
     return type(error).__name__ == "KilledWorker"
 
 
 def not_done(error: BaseException) -> ToolError:
-    """The error for a task that failed for a reason that lies in no package: the cluster, or a bug."""
+    """Build the error for a failure caused by the cluster or a bug, not by a package."""
     return ToolError(f"the cluster did not do its work: {type(error).__name__}: {error}", hint=GO_ON)
 
 
 def deadly(url: str) -> ToolError:
-    """The error for a package that one worker after the other dies of, such as for want of memory."""
+    """Build the error for a package that repeatedly crashes workers."""
     return ToolError(
         f"each worker that looks at {url} dies",
         hint="look into the workers' logs, perhaps they have too little memory; then go on with the same command",

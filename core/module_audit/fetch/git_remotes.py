@@ -1,8 +1,7 @@
-"""Asks the repositories of modules which commits their branches and tags are, with `git ls-remote` alone.
+"""Resolve branches and tags with `git ls-remote`.
 
-It asks by https and ssh and nothing else, fetches and runs nothing of the repository, and never asks a person. How git
-comes in is the operator's own configuration: credential helpers, proxies, certificates, keys of ssh. The configuration
-of no repository is read, since it works in an empty folder.
+Uses only HTTPS and SSH, fetches no objects and never prompts. The user's credential helpers, proxies, certificates and
+SSH keys apply. Git runs in an empty directory, so it reads no repository configuration.
 """
 
 from __future__ import annotations
@@ -46,60 +45,57 @@ _HINT: Final = "try git ls-remote with the same address; it may need credentials
 
 
 class GitRemotes:
-    """Repositories elsewhere."""
+    """Resolves refs in remote repositories."""
 
     def __init__(self, environ: Mapping[str, str], *, bounds: Bounds = _BOUNDS) -> None:
         self._environ = environ
         self._bounds = bounds
 
     async def commit_of(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
-        """The commit that a reference means now, and a clause that says by which name; or why that is not known.
-
-        It may mean another commit the moment after.
-        """
+        """Return the ref's current commit and a description of the matched ref. The ref can move at any time."""
         return await asyncio.to_thread(self._commit_of, repository)
 
     def _commit_of(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
-        doing = f"ask {repository.url} for its references"
-        wanted = [name for name, _ in wanted_references(repository.ref)]
-        if wanted and is_beginning(repository.ref):
-            wanted = ["refs/heads/*", "refs/tags/*"]
-        if not wanted:
+        operation = f"ask {repository.url} for its references"
+        patterns = [name for name, _ in wanted_references(repository.ref)]
+        if patterns and is_beginning(repository.ref):
+            patterns = ["refs/heads/*", "refs/tags/*"]
+        if not patterns:
             return revision_in(b"", repository.ref)
-        wanted += [f"{name}^{{}}" for name in wanted if not name.endswith("*")]
+        patterns += [f"{name}^{{}}" for name in patterns if not name.endswith("*")]
         try:
-            with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=temporary_folder()) as folder:
-                answer = run(
-                    [str(find_git(self._environ)), *asking_settings(), "ls-remote", "--", repository.url, *wanted],
-                    environ=asking_environment(self._environ, folder),
-                    folder=Path(folder),
+            with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=temporary_folder()) as directory:
+                result = run(
+                    [str(find_git(self._environ)), *asking_settings(), "ls-remote", "--", repository.url, *patterns],
+                    environ=asking_environment(self._environ, directory),
+                    folder=Path(directory),
                     given=b"",
                     bounds=self._bounds,
-                    doing=doing,
+                    doing=operation,
                 )
         except (GitError, ToolError) as error:
             return Unresolved(reason=error.message, hint=error.hint)
-        if answer.exit_code != 0:
-            return Unresolved(reason=f"git could not {doing}: {words_of(answer)}", hint=_HINT)
-        return revision_in(answer.printed, repository.ref)
+        if result.exit_code != 0:
+            return Unresolved(reason=f"git could not {operation}: {words_of(result)}", hint=_HINT)
+        return revision_in(result.printed, repository.ref)
 
 
 def asking_settings() -> list[str]:
-    """The options with which git is started wherever it asks servers."""
+    """Return the Git options for network operations."""
     return [part for setting in _SETTINGS for part in ("-c", setting)]
 
 
 def asking_environment(environ: Mapping[str, str], folder: str) -> dict[str, str]:
-    """The whole environment of git wherever it asks servers. `folder` is an empty one of ours, in which it works."""
-    kept = {name: environ[name] for name in _KEPT if environ.get(name)}
-    if "GIT_SSL_CAINFO" not in kept and environ.get("SSL_CERT_FILE"):
-        kept["GIT_SSL_CAINFO"] = environ["SSL_CERT_FILE"]  # what everything else here goes by
+    """Return Git's complete environment for network operations run in the empty `directory`."""
+    inherited = {name: environ[name] for name in _KEPT if environ.get(name)}
+    if "GIT_SSL_CAINFO" not in inherited and environ.get("SSL_CERT_FILE"):
+        inherited["GIT_SSL_CAINFO"] = environ["SSL_CERT_FILE"]  # use the same CAs as the HTTP client
     return {
         "GIT_SSH_COMMAND": _SSH,
-        **kept,
+        **inherited,
         "LC_ALL": "C",
         "GIT_ALLOW_PROTOCOL": "https:ssh",
         "GIT_TERMINAL_PROMPT": "0",
-        "GIT_CEILING_DIRECTORIES": os.path.dirname(folder),  # noqa: PTH120 - a text
+        "GIT_CEILING_DIRECTORIES": os.path.dirname(folder),  # noqa: PTH120 - needs a str
         "PATH": os.pathsep.join(search_path(environ)),
     }

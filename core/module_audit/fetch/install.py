@@ -1,4 +1,4 @@
-"""Puts a tree where it was wanted, whole or not at all: it is made beside that place and moved there in one step."""
+"""Install a module atomically by staging it next to the destination and renaming it."""
 
 from __future__ import annotations
 
@@ -22,15 +22,14 @@ _ABSENT: Final = "name a folder that is not there yet, or one that is empty"
 
 
 class Staging:
-    """A tree that is being made, and the place that it is for."""
+    """A private temporary directory and its final destination."""
 
     def __init__(self, folder: Path, target: Path) -> None:
         self.folder = folder
-        """Where it is made; nobody else can write there."""
         self._target = target
 
     def place(self) -> None:
-        """Move the tree to its place. Raises SaveError when something is there by now, or it cannot be moved."""
+        """Move the directory to its destination. Raises SaveError if that is occupied or the move fails."""
         mask = os.umask(0)
         os.umask(mask)
         try:
@@ -42,22 +41,22 @@ class Staging:
 
 @asynccontextmanager
 async def staging(named: str) -> AsyncIterator[Staging]:
-    """A folder beside the place that was named. At the end of the block it is gone, unless it was placed.
+    """Yield a staging directory, and remove it on exit unless it was committed.
 
-    Raises InputError for a place that is taken or cannot be had.
+    Raises InputError if the destination is occupied or not writable.
     """
     target = _target(named)
     try:
-        folder = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=target.parent))
+        directory = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=target.parent))
     except OSError as error:
         raise InputError(
             f"nothing can be written to {target.parent}: {error.strerror}", hint="the folder around it has to be there"
         ) from error
     try:
-        yield Staging(folder, target)
+        yield Staging(directory, target)
     finally:
-        # At once: whoever leaves may be cancelled again while waiting for a thread.
-        shutil.rmtree(folder, ignore_errors=True)
+        # Remove synchronously: waiting for a thread could be cancelled again.
+        shutil.rmtree(directory, ignore_errors=True)
 
 
 def _target(named: str) -> Path:
@@ -77,29 +76,25 @@ def _target(named: str) -> Path:
 
 
 def module_folder(tree: Path, subdirectory: str) -> str:
-    """The folder of the module within a tree, by the sub-directory of its source, which can be a pattern.
-
-    Raises ArchiveError unless exactly one folder is meant.
-    """
+    """Expand a source's subdirectory pattern. Raises ArchiveError unless exactly one directory matches."""
     if not subdirectory:
         return ""
-    found = [""]
+    matches = [""]
     for part in filter(None, subdirectory.split("/")):
-        found = [f"{each}/{name}" if each else name for each in found for name in _named(tree / each, part)]
-    why = ""
-    if not found:
-        why = "not found"
-    elif len(found) > 1:
-        why = "matches multiple paths"
-    elif not (tree / found[0]).is_dir():
-        why = "is no folder"
-    if why:
-        raise ArchiveError(f"subdir “{subdirectory}” {why}", code=ArchiveFault.NO_SUBDIRECTORY, hint=_holds(tree))
-    return found[0]
+        matches = [f"{parent}/{name}" if parent else name for parent in matches for name in _named(tree / parent, part)]
+    reason = ""
+    if not matches:
+        reason = "not found"
+    elif len(matches) > 1:
+        reason = "matches multiple paths"
+    elif not (tree / matches[0]).is_dir():
+        reason = "is no folder"
+    if reason:
+        raise ArchiveError(f"subdir “{subdirectory}” {reason}", code=ArchiveFault.NO_SUBDIRECTORY, hint=_holds(tree))
+    return matches[0]
 
 
 def _named(folder: Path, part: str) -> list[str]:
-    """The names in a folder that a part of a pattern stands for."""
     try:
         names = sorted(path.name for path in folder.iterdir())
     except OSError:
@@ -107,13 +102,13 @@ def _named(folder: Path, part: str) -> list[str]:
     if not _WILD.search(part):
         return [part] if part in names else []
     if "[" in part or "\\" in part:
-        why = f"subdir “{part}” is a pattern that is not read here"
-        raise ArchiveError(why, code=ArchiveFault.NO_SUBDIRECTORY, hint="write the folder's name")
-    # A question mark cannot come here: in a source it begins the arguments.
+        message = f"subdir “{part}” is a pattern that is not read here"
+        raise ArchiveError(message, code=ArchiveFault.NO_SUBDIRECTORY, hint="write the folder's name")
+    # No need to handle "?", which starts the query in a source address.
     pattern = re.compile(".*".join(map(re.escape, part.split("*"))), re.DOTALL)
     return [name for name in names if pattern.fullmatch(name)]
 
 
 def _holds(tree: Path) -> str:
-    folders = sorted(path.name for path in tree.iterdir() if path.is_dir())[:10]
-    return f"the package has the folders {', '.join(folders)}" if folders else "the package has no folders"
+    directories = sorted(path.name for path in tree.iterdir() if path.is_dir())[:10]
+    return f"the package has the folders {', '.join(directories)}" if directories else "the package has no folders"

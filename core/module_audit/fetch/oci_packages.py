@@ -1,7 +1,7 @@
-"""Module packages in OCI registries: from a tag or digest to the manifest, and from there to the one zip archive.
+"""Resolve and download module packages from OCI registries.
 
-The order of the checks, and what they refuse, are OpenTofu's (`internal/getmodules/oci_getter.go`). Annotations,
-configuration and referrers have no meaning.
+The checks and their order follow OpenTofu (`internal/getmodules/oci_getter.go`). Annotations, configuration and
+referrers are ignored.
 """
 
 from __future__ import annotations
@@ -36,58 +36,57 @@ _PUSH: Final = f"push it with the artifact type {MODULE} and one layer of the me
 
 
 class ResolvedPackage(Struct, frozen=True, kw_only=True):
-    """What a source leads to today. The manifest's bytes have its digest; the package's were not fetched."""
+    """A resolved OCI source. The manifest digest is verified, but the package has not been downloaded."""
 
     source: OciModuleSource
     manifest: Digest
     layer: Descriptor
-    """What the manifest says of the package."""
     digest: Digest
-    """The package's."""
+    """The digest of the package layer."""
     credentials: str
-    """Where the credentials came from that were used; never a secret."""
+    """A description of the credential source, never the secret itself."""
 
     @property
     def pinned(self) -> OciModuleSource:
-        """The same source by the digest of the manifest, so that it can only ever mean this package."""
+        """The source pinned to its manifest digest."""
         return OciModuleSource(
             repository=self.source.repository, digest=self.manifest, subdirectory=self.source.subdirectory
         )
 
 
 class UnpackedPackage(Struct, frozen=True, kw_only=True):
-    """A package whose bytes have its digest, as it was unpacked."""
+    """An extracted package whose digest was verified."""
 
     zh: Hash
     h1: Hash | None
-    """Over the tree, by the rules of provider packages."""
+    """The directory hash, computed as for provider packages."""
     size: int
     files: int
 
 
 class OciPackages:
-    """The module packages of OCI registries."""
+    """Resolves and extracts OCI module packages."""
 
     def __init__(self, registries: Registries, store: PackageStore) -> None:
         self._registries = registries
         self._store = store
 
     async def resolve(self, source: OciModuleSource) -> ResolvedPackage:
-        """Ask what a source leads to now.
+        """Resolve a source to its manifest and package layer.
 
-        Raises NotThereError when the registry does not have it, NoAnswerError when it could not be asked, and
-        BadAnswerError for what the client would refuse.
+        Raises NotThereError if it does not exist, NoAnswerError if the request fails, and BadAnswerError if OpenTofu
+        would reject it.
         """
         access = self._registries.pulling(source.repository)
         manifests = Manifests(self._registries, access)
-        found = await self._found(manifests, source)
-        if found.media_type != OCI_MANIFEST:
+        resolved_tag = await self._found(manifests, source)
+        if resolved_tag.media_type != OCI_MANIFEST:
             raise _refused(
                 source,
                 "selected object is not an OCI image manifest",
-                hint=f"it has the media type “{found.media_type[:_LONGEST]}”; a module has no index of platforms",
+                hint=f"it has the media type “{resolved_tag.media_type[:_LONGEST]}”; a module has no index of platforms",
             )
-        manifest = await manifests.get(found.descriptor, stage=Stage.INDEX)
+        manifest = await manifests.get(resolved_tag.descriptor, stage=Stage.INDEX)
         try:
             image = read_image(manifest.body)
         except BodyError as error:
@@ -102,42 +101,42 @@ class OciPackages:
         )
 
     async def _found(self, manifests: Manifests, source: OciModuleSource) -> ResolvedTag:
-        doing = "resolving tag" if source.digest is None else "resolving digest"
+        operation = "resolving tag" if source.digest is None else "resolving digest"
         separator = ":" if source.digest is None else "@"
         try:
-            found = await manifests.resolve(source.reference)
+            resolved_tag = await manifests.resolve(source.reference)
         except NotThereError as error:
             raise NotThereError(
-                f"{doing}: {source.repository}{separator}{source.reference}: not found",
+                f"{operation}: {source.repository}{separator}{source.reference}: not found",
                 stage=Stage.INDEX,
                 hint="look at the name of the repository and at the tags that it has",
             ) from error
-        if found.client_refusal:
-            raise _refused(source, f"{doing}: {found.client_refusal}", hint="ask whoever runs the registry")
-        if source.digest is not None and found.digest != source.digest:
+        if resolved_tag.client_refusal:
+            raise _refused(source, f"{operation}: {resolved_tag.client_refusal}", hint="ask whoever runs the registry")
+        if source.digest is not None and resolved_tag.digest != source.digest:
             raise _refused(
                 source,
-                f"{doing}: the registry says that {source.digest} has the digest {found.digest}",
+                f"{operation}: the registry says that {source.digest} has the digest {resolved_tag.digest}",
                 hint="do not use this registry before somebody has found out who changed its answer",
             )
-        return found
+        return resolved_tag
 
     async def unpack(
         self, package: ResolvedPackage, folder: Path, *, on_bytes: Callable[[int], None] = lambda _: None
     ) -> UnpackedPackage:
-        """Get the package and unpack it into an empty folder of ours, which after an error may hold a part of it.
+        """Download and extract a package into an empty private directory, which an error may leave partly filled.
 
-        Raises NoAnswerError, BadAnswerError and ArchiveError.
+        Raises NoAnswerError, BadAnswerError or ArchiveError.
         """
         digest = package.digest
         access = self._registries.pulling(package.source.repository)
         blobs = Blobs(self._registries, access, self._store)
         stored = await blobs.fetch(package.layer, on_bytes=on_bytes)
-        known = stored.stored
-        if digest.zh not in {None, known.zh}:
-            raise _other_bytes(package, f"they have {known.zh}")
+        download = stored.stored
+        if digest.zh not in {None, download.zh}:
+            raise _other_bytes(package, f"they have {download.zh}")
         try:
-            files = await self._store.unpack(known.zh, folder, alike=lambda file: _has_digest(file, digest))
+            files = await self._store.unpack(download.zh, folder, alike=lambda file: _has_digest(file, digest))
         except ArchiveError as error:
             if error.code == "digest-mismatch":
                 raise _other_bytes(package, "they have another") from error
@@ -148,9 +147,12 @@ class OciPackages:
                 code=ArchiveFault.GONE,
                 hint="try again",
             )
-        facts = known.facts
+        archive_info = download.facts
         return UnpackedPackage(
-            zh=known.zh, h1=None if facts is None else facts.h1_directory, size=known.size, files=files
+            zh=download.zh,
+            h1=None if archive_info is None else archive_info.h1_directory,
+            size=download.size,
+            files=files,
         )
 
 
@@ -187,12 +189,12 @@ def _other_bytes(package: ResolvedPackage, which: str) -> SourceError:
 
 
 def _has_digest(file: int, digest: Digest) -> bool:
-    """Whether an open file has a digest. SHA-256 was computed already."""
+    """Check an open file against `digest`. The caller has already verified SHA-256 digests."""
     if digest.zh is not None:
         return True
     computed = hashlib.new(digest.algorithm)
-    at = 0
-    while data := os.pread(file, _READ, at):
-        at += len(data)
+    offset = 0
+    while data := os.pread(file, _READ, offset):
+        offset += len(data)
         computed.update(data)
     return computed.hexdigest() == digest.value

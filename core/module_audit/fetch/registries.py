@@ -1,7 +1,7 @@
-"""Module registries: which version a constraint means today, and where they say that it is.
+"""Resolve version constraints and download locations with the module registry protocol.
 
-The token of a host goes to the host, and to where its own discovery document (or the operator's configuration) puts its
-registry; with nothing else. Source: OpenTofu's `internal/registry`.
+A host's token is sent only to that host and to the registry URL from its discovery document or the CLI configuration.
+Follows OpenTofu's `internal/registry`.
 """
 
 from __future__ import annotations
@@ -38,24 +38,24 @@ _ASK: Final = "ask who runs the registry"
 
 
 class ModuleRegistries:
-    """Asks module registries; what a host's discovery document says is asked once."""
+    """A module registry client that caches service discovery."""
 
     def __init__(self, http: HttpClient, services: Mapping[str, Mapping[str, str | None]]) -> None:
-        """`services` gives the services of hosts (in comparison form) that are not asked for them."""
+        """`services` overrides service discovery, keyed by normalised hostname."""
         self._http = http
         self._configured = services
         self._bases: dict[Hostname, str] = {}
 
     async def location(self, module: RegistryModule) -> tuple[str, Location]:
-        """The newest version that fits, and where the registry says that it is; never a relative address.
+        """Return the newest matching version and its absolute download location.
 
-        Raises NotThereError when the registry has no such module or version, NoAnswerError when it could not be asked,
-        BadAnswerError for an answer that cannot be used.
+        Raises NotThereError if the module or version does not exist, NoAnswerError if the request fails, and
+        BadAnswerError if the response is invalid.
         """
         host, name = module.source.host, str(module.source)
         base = await self._base(host)
         path = "/".join(
-            quote(each, safe="") for each in (module.source.namespace, module.source.name, module.source.target)
+            quote(segment, safe="") for segment in (module.source.namespace, module.source.name, module.source.target)
         )
         listing = await self._ask(host, f"{base}{path}/versions")
         if listing.status == _NOT_FOUND:
@@ -66,30 +66,30 @@ class ModuleRegistries:
         except BodyError as error:
             raise _malformed(f"the list of versions of {name}", error) from error
         if version is None:
-            wanted = f"that fits “{module.constraint[:100]}”" if module.constraint else "that is no pre-release"
-            raise _absent(f"{name} has no version {wanted}")
+            requirement = f"that fits “{module.constraint[:100]}”" if module.constraint else "that is no pre-release"
+            raise _absent(f"{name} has no version {requirement}")
         document = await self._ask(host, f"{base}{path}/{quote(str(version), safe='+~')}/download")
         if document.status == _NOT_FOUND:
             raise _absent(f"{host.display} does not have version {version} of {name}, which it lists")
         _require(document, host, {_OK, _NO_CONTENT})
         try:
-            found = location_in(document.body, document.headers.get(HEADER, ""))
+            location = location_in(document.body, document.headers.get(HEADER, ""))
         except BodyError as error:
             raise _malformed(f"the location of {name} {version}", error) from error
-        return str(version), _absolute(found, document, f"{name} {version}")
+        return str(version), _absolute(location, document, f"{name} {version}")
 
     async def _base(self, host: Hostname) -> str:
-        """Where the host's module registry is, with a slash at its end."""
+        """Return the module registry URL, with a trailing slash."""
         if host not in self._bases:
-            found = await self._discovered(host)
-            self._bases[host] = found if found.endswith("/") else f"{found}/"
+            url = await self._discovered(host)
+            self._bases[host] = url if url.endswith("/") else f"{url}/"
         return self._bases[host]
 
     async def _discovered(self, host: Hostname) -> str:
-        known = self._configured.get(host.ascii)
+        overrides = self._configured.get(host.ascii)
         discovery = f"https://{host.ascii}{_WELL_KNOWN}"
-        if known is not None:
-            value = known.get(MODULES)
+        if overrides is not None:
+            value = overrides.get(MODULES)
             if not value:
                 raise _unusable(f"the host block for {host.display} in the CLI configuration has no URL for {MODULES}")
             return resolved(discovery, value, stage=Stage.DISCOVERY, by_operator=True)
@@ -147,12 +147,12 @@ def _require(document: HttpDocument, host: Hostname, statuses: set[int]) -> None
 
 
 def _without_module(document: HttpDocument, host: Hostname, name: str) -> SourceError:
-    """That the registry says it has no such module, which it may say of one that it hides as well."""
-    said = f"{host.display} does not have a module {name}{quoted(beyond_not_found(document.said))}"
+    """Build the error for a 404, which a registry may also return for a private module."""
+    message = f"{host.display} does not have a module {name}{quoted(beyond_not_found(document.said))}"
     if not may_be_hidden(document, host):
-        return _absent(said)
+        return _absent(message)
     hint = if_hidden(document, host, "")
-    return NoAnswerError(f"{said}; it may hide it", stage=Stage.VERSIONS, code=ProblemCode.HTTP_STATUS, hint=hint)
+    return NoAnswerError(f"{message}; it may hide it", stage=Stage.VERSIONS, code=ProblemCode.HTTP_STATUS, hint=hint)
 
 
 def _absent(what: str) -> SourceError:

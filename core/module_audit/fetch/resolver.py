@@ -1,4 +1,4 @@
-"""What sources of modules mean today: asks whoever has them, and follows where registries and servers lead on."""
+"""Resolve module sources to revisions, following registry and HTTP indirections."""
 
 from __future__ import annotations
 
@@ -33,27 +33,27 @@ from lockwarden.core.values.source_redaction import redacted_source
 from lockwarden.core.values.urls import redacted
 
 _PAGE_LIMIT: Final = 1024 * 1024
-"""Bytes of a page that may say where a package is."""
+"""Maximum size in bytes of a `terraform-get` page."""
 _SUCCESS: Final = range(200, 300)
 _GONE: Final = frozenset({404, 410})
 _ASK: Final = "ask who runs the server; the package can be pinned where it really lies"
 
 
 class SourceMeaning(Struct, frozen=True, kw_only=True):
-    """What a source led to."""
+    """The current revision and location of a module source."""
 
     revision: str
     package: str = ""
     how: str
     location: PackageLocation
-    """Where its package lies in the end. It may hold secrets."""
+    """The final package location. May contain secrets."""
 
 
 Meant: TypeAlias = SourceMeaning | Unresolved
 
 
 class ModuleMeanings:
-    """Asks OCI registries, repositories, module registries and servers. A failure is a value in the answer."""
+    """Resolves OCI, Git, registry and HTTP sources. Failures are returned as `Unresolved`."""
 
     def __init__(
         self,
@@ -63,12 +63,11 @@ class ModuleMeanings:
         registries: ModuleRegistries,
         remotes: GitRemotes | None,
     ) -> None:
-        """Without `remotes`, no repository is asked."""
+        """Git repositories are not queried if `remotes` is None."""
         self._http, self._store = http, store
         self._packages, self._registries, self._remotes = packages, registries, remotes
 
     async def answer(self, question: ModuleQuestion) -> Meant:
-        """What a source means today, or why that is not known."""
         return await self._answer(question, MAX_HOPS)
 
     async def _answer(self, question: ModuleQuestion, hops: int) -> Meant:
@@ -97,18 +96,18 @@ class ModuleMeanings:
             return Unresolved(
                 reason="nobody was asked, because of --offline", hint=Hint("leave --offline out", Action.GO_ONLINE)
             )
-        found = await self._remotes.commit_of(repository)
-        if isinstance(found, Unresolved):
-            return found
-        return SourceMeaning(revision=found[0], how=found[1], location=PackageLocation(source=repository))
+        result = await self._remotes.commit_of(repository)
+        if isinstance(result, Unresolved):
+            return result
+        return SourceMeaning(revision=result[0], how=result[1], location=PackageLocation(source=repository))
 
     async def _oci(self, source: OciModuleSource) -> Meant:
-        found = await self._packages.resolve(source)
-        how = f"its tag {source.tag}" if source.digest is None else "the manifest that it names"
+        package = await self._packages.resolve(source)
+        description = f"its tag {source.tag}" if source.digest is None else "the manifest that it names"
         return SourceMeaning(
-            revision=str(found.manifest),
-            package=str(found.digest),
-            how=how,
+            revision=str(package.manifest),
+            package=str(package.digest),
+            how=description,
             location=PackageLocation(source=source.whole),
         )
 
@@ -127,47 +126,47 @@ class ModuleMeanings:
         document = await self._http.get_document(
             page.url, stage=Stage.METADATA, limit=_PAGE_LIMIT, headers=self._http.build_login_headers(page.url)
         )
-        where = redacted(page.url)
+        display_url = redacted(page.url)
         if document.status not in _SUCCESS:
-            said = f"{where} answered {document.status} {phrase(document.status)}".rstrip()
-            return Unresolved(reason=said, hint=_ASK, absent=document.status in _GONE)
+            reason = f"{display_url} answered {document.status} {phrase(document.status)}".rstrip()
+            return Unresolved(reason=reason, hint=_ASK, absent=document.status in _GONE)
         address = document.headers.get(HEADER, "") or address_in_page(document.body)
         if not address:
-            return Unresolved(reason=f"{where} does not say where the package is", hint=_ASK)
-        answer, subdirectory = await self._onward(address, "the server", hops)
-        if isinstance(answer, Unresolved) or not subdirectory:
-            return answer
-        # Of what a page leads to, the client copies the sub-directory alone; a registry leads to the whole package.
-        location = answer.location
-        return replace(answer, location=replace(location, within=(*location.within, subdirectory)))
+            return Unresolved(reason=f"{display_url} does not say where the package is", hint=_ASK)
+        result, subdirectory = await self._onward(address, "the server", hops)
+        if isinstance(result, Unresolved) or not subdirectory:
+            return result
+        # For a page, `init` copies only the subdirectory. For a registry, it installs the whole package.
+        location = result.location
+        return replace(result, location=replace(location, within=(*location.within, subdirectory)))
 
     async def _onward(self, address: str, who: str, hops: int) -> tuple[Meant, str]:
-        """What an address means that a registry or a server has led to, together with its sub-directory."""
+        """Resolve an address returned by a registry or server, and also return its subdirectory."""
         if hops < 1:
             return Unresolved(reason=f"servers led on more than {MAX_HOPS} times", hint=_ASK), ""
         try:
             source = led_to(address, "")
-            question = question_of(source, address)
+            request = question_of(source, address)
         except ModuleSourceError as error:
             return Unresolved(reason=f"{who} leads to what no client installs: {error.message}", hint=_ASK), ""
-        answer = question if isinstance(question, Unresolved) else await self._answer(question, hops - 1)
-        return _led(answer, who, address), source.subdirectory
+        result = request if isinstance(request, Unresolved) else await self._answer(request, hops - 1)
+        return _led(result, who, address), source.subdirectory
 
 
 def _led(answer: Meant, who: str, address: str) -> Meant:
-    """The answer, with `who` led to it before its own words."""
-    shown = redacted_source(address)
+    """Prefix the result's description with the indirection that led to it."""
+    display_address = redacted_source(address)
     if isinstance(answer, Unresolved):
-        return replace(answer, reason=f"{who} leads to {shown}: {answer.reason}")
-    return replace(answer, how=f"{who}, which leads to {shown}: {answer.how}")
+        return replace(answer, reason=f"{who} leads to {display_address}: {answer.reason}")
+    return replace(answer, how=f"{who}, which leads to {display_address}: {answer.how}")
 
 
 async def digest_of_archive(
     http: HttpClient, store: PackageStore, archive: ArchiveUrl, *, wanted: Hash | None = None
 ) -> str:
-    """`sha256:` and the digest of the archive; nothing of it is kept, unless it is the one that is wanted.
+    """Download an archive and return its `sha256:` digest. It is cached only if it matches `expected`.
 
-    Raises NoAnswerError when it could not be fetched, BadAnswerError when there is none or it cannot be used.
+    Raises NoAnswerError if the download fails, and BadAnswerError if the archive is missing or unusable.
     """
     stored = await download(http, archive.url, store, expected=wanted, headers=http.build_login_headers(archive.url))
     return f"sha256:{stored.zh.value}"

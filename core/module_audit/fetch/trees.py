@@ -1,4 +1,4 @@
-"""Reads the tree of a module's package from a folder: one of ours, or the copy that a client installed."""
+"""Read the files of a downloaded or installed module package."""
 
 from __future__ import annotations
 
@@ -13,27 +13,27 @@ from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 
 _MAX_CONTENTS: Final = 64 * 1024 * 1024
-"""Bytes of all contents together that are kept; of the others the digests are."""
+"""Total bytes of file content to load. Further files are represented by their digests."""
 
 
 def tree_in(folder: Path, *, name: str, contents: bool = True) -> PackageTree:
-    """The files of a package in a folder, but for `.git`; links within it count as the files that they lead to.
+    """Read a package's files except `.git`, following internal symlinks. Blocks.
 
-    Without `contents` only digests and sizes are kept. It blocks. Raises ArchiveError for what cannot be hashed, and
-    for a link that leads out of the folder: what lies there is no part of the package, and is not shown as one.
+    If `contents` is false, load only digests and sizes. Raises ArchiveError if a file cannot be hashed or a symlink
+    points outside the package.
     """
     root = os.fsencode(os.path.realpath(folder))
     files: dict[str, PackageFile] = {}
-    room = _MAX_CONTENTS if contents else -1
+    remaining_bytes = _MAX_CONTENTS if contents else -1
     for path, digest in digests_of_folder(Path(os.fsdecode(root)), without=".git"):
-        place = os.path.join(root, path)  # noqa: PTH118 - the path is bytes
-        whole = os.path.realpath(place)
-        if not whole.startswith(root + b"/"):
+        full_path = os.path.join(root, path)  # noqa: PTH118 - the path is bytes
+        real_path = os.path.realpath(full_path)
+        if not real_path.startswith(root + b"/"):
             raise ArchiveError("a link in it leads out of it", code=ArchiveFault.LEAVING_LINK)
         try:
-            shown = path.decode()
-            size = os.stat(whole).st_size  # noqa: PTH116 - the path is bytes
-            content = _content(whole) if size <= min(MAX_TEXT, room) else None
+            file_name = path.decode()
+            size = os.stat(real_path).st_size  # noqa: PTH116 - the path is bytes
+            content = _content(real_path) if size <= min(MAX_TEXT, remaining_bytes) else None
         except UnicodeDecodeError as error:
             raise ArchiveError("the name of a file in it is not UTF-8", code=ArchiveFault.UNREADABLE) from error
         except OSError as error:
@@ -43,8 +43,8 @@ def tree_in(folder: Path, *, name: str, contents: bool = True) -> PackageTree:
         file = PackageFile(digest=digest.hex(), size=size)
         if content is not None and PackageFile.of(content).digest == file.digest:
             file = PackageFile.of(content)
-            room -= len(content)
-        files[shown] = file
+            remaining_bytes -= len(content)
+        files[file_name] = file
     return PackageTree(name=name, files=files)
 
 

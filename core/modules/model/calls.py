@@ -1,4 +1,4 @@
-"""The module calls that the files of one folder make together, with the places where they stand."""
+"""Extract a directory's module calls, applying override files."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ _SHOWN: Final = 100
 
 
 class CallsFile(Struct, frozen=True, kw_only=True):
-    """One file of a module, as it was read."""
+    """A parsed configuration file."""
 
     path: str
-    """As people know it."""
+    """The display path."""
     file: str = ""
-    """Where it lies, absolute."""
+    """The absolute path."""
     body: Body
     override: bool = False
     test: bool = False
@@ -31,56 +31,56 @@ class CallsFile(Struct, frozen=True, kw_only=True):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ModuleCall:
-    """One `module` block, with what overrides say of it."""
+    """A `module` block with its overrides applied."""
 
     name: str
     path: str
-    """The file that says the source, or that has the block where nothing says it."""
+    """The file that sets `source`, or else the file that declares the block."""
     line: int
     file: str = ""
-    """Where that file lies, absolute."""
+    """The absolute path."""
     span: Span | None = None
-    """Where in it the source stands; None where that is no constant."""
+    """The position of the source string. None if it is not a literal."""
     source: str = field(default="", repr=False)
-    """As written; it may hold secrets. Empty where it is no constant."""
+    """As written, so it may contain secrets. Empty if it is not a literal."""
     version: str = ""
-    """The constraint on the versions of a registry; empty where there is none, and where it is no constant."""
+    """The version constraint. Empty if it is absent or not a literal."""
     versioned: bool = False
     source_unknown: str = ""
-    """Why the source cannot be known; a clause, empty where it is."""
+    """Why the source cannot be determined, or an empty string."""
     version_unknown: str = ""
     refused: str = ""
-    """Why the client refuses the call, whatever its source is; a clause."""
+    """Why `init` would reject the call regardless of its source, or an empty string."""
     test: bool = False
-    """Whether only the run of a test makes it."""
+    """Whether the call is in a test's `run` block."""
 
     def parsed(self, default_registry: str) -> ModuleSource:
-        """The source. Raises ModuleSourceError."""
+        """Parse the source address. Raises ModuleSourceError."""
         return parse_module_source(self.source, versioned=self.versioned, default_registry=default_registry)
 
     def classified(self, default_registry: str) -> Classified:
-        """How far the source pins what is installed."""
+        """Determine how tightly the call pins its module."""
         if self.refused:
             return Classified(kind="", pinning=Pinning.REFUSED, reason=self.refused)
         if self.source_unknown:
             return unknown(self.source_unknown)
         try:
-            found = classify(self.parsed(default_registry), self.version)
+            classification = classify(self.parsed(default_registry), self.version)
         except ModuleSourceError as error:
             return refused(error)
-        if self.version_unknown and found.pinning is not Pinning.REFUSED:
-            return replace_struct(found, pinning=Pinning.UNKNOWN, reason=self.version_unknown)
-        return found
+        if self.version_unknown and classification.pinning is not Pinning.REFUSED:
+            return replace_struct(classification, pinning=Pinning.UNKNOWN, reason=self.version_unknown)
+        return classification
 
 
 def calls_of(files: Iterable[CallsFile]) -> tuple[ModuleCall, ...]:
-    """The calls of a folder, in the order of its files; one that comes twice is there twice, and no client takes it."""
-    everything = tuple(files)
-    calls = [call for file in everything if not file.override or file.test for call in _written(file)]
-    for file in everything:
+    """Return the calls in file order. Duplicates are preserved, although `init` rejects them."""
+    all_files = tuple(files)
+    calls = [call for file in all_files if not file.override or file.test for call in _written(file)]
+    for file in all_files:
         if file.override and not file.test:
-            for change in _blocks(file):
-                _override(calls, file, *change)
+            for override in _blocks(file):
+                _override(calls, file, *override)
     return tuple(calls)
 
 
@@ -107,19 +107,18 @@ def _blocks(file: CallsFile) -> Iterator[tuple[str, Block]]:
 
 
 def _override(calls: list[ModuleCall], file: CallsFile, name: str, block: Block) -> None:
-    found = [place for place, call in enumerate(calls) if call.name == name and not call.test]
-    for place in found:
-        calls[place] = _with(calls[place], file, block)
-    if not found:
-        why = "it overrides a call that no file has"
-        calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, refused=why))
+    indexes = [index for index, call in enumerate(calls) if call.name == name and not call.test]
+    for index in indexes:
+        calls[index] = _with(calls[index], file, block)
+    if not indexes:
+        reason = "it overrides a call that no file has"
+        calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, refused=reason))
 
 
 def _with(call: ModuleCall, file: CallsFile, block: Block) -> ModuleCall:
-    """The call with what a block says; what it does not say stays."""
     for attribute in block.body.attributes:
         text = attribute.value.value if isinstance(attribute.value, Text) else ""
-        why = _why(attribute.name, attribute.value)
+        unknown_reason = _why(attribute.name, attribute.value)
         if attribute.name == "source":
             call = replace(
                 call,
@@ -128,16 +127,16 @@ def _with(call: ModuleCall, file: CallsFile, block: Block) -> ModuleCall:
                 file=file.file,
                 span=attribute.span,
                 source=text,
-                source_unknown=why,
-                refused="" if text or why else "its source is empty",
+                source_unknown=unknown_reason,
+                refused="" if text or unknown_reason else "its source is empty",
             )
         elif attribute.name == "version":
-            call = replace(call, version=text, versioned=True, version_unknown=why)
+            call = replace(call, version=text, versioned=True, version_unknown=unknown_reason)
     return call
 
 
 def _why(name: str, value: Value) -> str:
-    """Why the value cannot be known; empty for a text."""
+    """Return why a value cannot be determined, or an empty string for a literal."""
     if isinstance(value, Text):
         return ""
     if isinstance(value, Reference):

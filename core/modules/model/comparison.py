@@ -1,4 +1,4 @@
-"""An installed copy of a module beside the package that its source means today, file by file."""
+"""Compare an installed module with its current upstream package, file by file."""
 
 from __future__ import annotations
 
@@ -12,33 +12,32 @@ from lockwarden.core.values.hashes import h1_of_members
 
 
 class CopyState(StrEnum):
-    """Whether an installed copy is what its source means today, or what differs."""
+    """How an installed module relates to its upstream package."""
 
     EQUAL = "equal"
     CHANGED = "locally changed"
-    """It is of the package's revision, and files of it are others."""
+    """Same revision, different files."""
     OTHER_REVISION = "other revision"
     DIFFERENT = "different"
-    """Files of it are others; whether they were changed here, or it is of another revision, nobody wrote down."""
+    """The files differ and the installed revision is unknown, so the change may be local or upstream."""
     UNKNOWN = "unknown"
 
 
 class CopyComparison(Struct, frozen=True, kw_only=True):
-    """One installed copy beside its package."""
+    """The result of comparing an installed module with its upstream package."""
 
     state: CopyState
     differences: tuple[str, ...] = ()
-    """Clauses, the first of them."""
+    """Descriptions of the first few differing files."""
     reason: str = ""
-    """Why it is not known, or of which other revision it is; a clause."""
+    """Explains the UNKNOWN and OTHER_REVISION states."""
     installed: str = ""
-    """The `h1` of what is installed; empty where it is not known."""
+    """The `h1` of the installed files. Empty if unknown."""
     package: str = ""
-    """The `h1` of as much of the package as such a copy has; empty where it is not known."""
+    """The `h1` of the upstream files expected in this copy. Empty if unknown."""
 
 
 def unknown_copy(reason: str) -> CopyComparison:
-    """That they were not compared, and why; a clause."""
     return CopyComparison(state=CopyState.UNKNOWN, reason=reason)
 
 
@@ -50,10 +49,10 @@ def compared_copy(
     installed_revision: str = "",
     fixed: bool = False,
 ) -> CopyComparison:
-    """Hold an installed copy against the package of the revision `today`; both are SHA-256 digests by paths.
+    """Compare installed and upstream files, both given as SHA-256 digests by path.
 
-    `installed_revision` is the one that the copy is known to be of, by its own `.git` or by the module lock that has
-    just these files; empty where nobody knows. `fixed` says that the source cannot have meant another one.
+    `installed_revision` comes from `.git` or a matching lock entry, and is empty if unknown. `is_immutable` means that
+    the source can only ever resolve to `current_revision`.
     """
     differences = differences_of(package, installed)
     state, reason = CopyState.EQUAL, ""
@@ -72,5 +71,5 @@ def compared_copy(
 
 
 def tree_h1(tree: Mapping[str, str]) -> str:
-    """The `h1` of a tree, given its files' SHA-256 by path, by the rules for packages of providers."""
+    """Compute an `h1` from SHA-256 digests by path, as for provider packages."""
     return str(h1_of_members((path.encode(), bytes.fromhex(digest)) for path, digest in tree.items()))

@@ -1,6 +1,6 @@
-"""Where a server says that a module's package is: the answers that lead on, and what they may lead to.
+"""Parse the registry and HTTP responses that point to a module's location.
 
-Sources: go-getter 1.8.6, `get_http.go`; OpenTofu, `internal/registry`.
+Follows go-getter 1.8.6 (`get_http.go`) and OpenTofu (`internal/registry`).
 """
 
 from __future__ import annotations
@@ -17,19 +17,19 @@ from lockwarden.core.values.go_json import BodyError, read_json
 
 HEADER: Final = "x-terraform-get"
 MAX_HOPS: Final = 10
-"""Servers that lead on, one to the next."""
+"""Maximum number of indirections to follow."""
 _META: Final = "terraform-get"
 
 
 class Location(Struct, frozen=True, kw_only=True):
-    """What a registry says of where a version is."""
+    """A download location returned by a module registry."""
 
     address: str
-    """It may hold secrets. Empty where it says nothing."""
+    """May contain secrets. Empty if the registry returned none."""
     direct: bool = False
-    """Whether it is the URL of an archive, whatever it looks like."""
+    """Whether the address is an archive URL, regardless of its syntax."""
     with_credentials: bool = False
-    """Whether the archive is given out with the registry's own credentials only."""
+    """Whether the download requires the registry's credentials."""
 
 
 class _Location(Struct):
@@ -50,7 +50,7 @@ class _Versions(Struct):
 
 
 def listed_versions(body: bytes) -> tuple[str, ...]:
-    """The versions in a registry's list; only the first module counts. Raises BodyError."""
+    """Return the versions of the first module in a response. Raises BodyError."""
     modules = read_json(body, _Versions).modules
     if not modules:
         raise BodyError("names no module")
@@ -58,36 +58,38 @@ def listed_versions(body: bytes) -> tuple[str, ...]:
 
 
 def location_in(body: bytes, header: str) -> Location:
-    """The location of a version, by the body of an answer or its header. Raises BodyError."""
+    """Read the location from the response body, falling back to the header. Raises BodyError."""
     if not body.strip():
         return Location(address=header)
-    found = read_json(body, _Location)
-    direct = found.use_registry_credentials is not None
+    response = read_json(body, _Location)
+    direct = response.use_registry_credentials is not None
     return Location(
-        address=found.location or header,
+        address=response.location or header,
         direct=direct,
-        with_credentials=bool(found.use_registry_credentials),
+        with_credentials=bool(response.use_registry_credentials),
     )
 
 
 def is_relative(address: str) -> bool:
-    """Whether a registry's location goes by the URL that it was asked at."""
+    """Return whether a location is relative to the request URL."""
     return address.startswith(("/", "./", "../"))
 
 
 def led_to(address: str, subdirectory: str) -> RemoteSource:
-    """The source that a server led to, with the sub-directory of the call below it. Raises ModuleSourceError."""
+    """Parse an address returned by a server and append `subdirectory`. Raises ModuleSourceError."""
     source = parse_module_source(address)
     if not isinstance(source, RemoteSource):
         raise ModuleSourceError("it leads to a folder or to a registry, where only an address of its own may stand")
     if not subdirectory:
         return source
-    below = cleaned(f"{source.subdirectory}/{subdirectory}") if source.subdirectory else subdirectory
-    return RemoteSource(getter=source.getter, url=source.url, subdirectory=below, asks_bitbucket=source.asks_bitbucket)
+    combined = cleaned(f"{source.subdirectory}/{subdirectory}") if source.subdirectory else subdirectory
+    return RemoteSource(
+        getter=source.getter, url=source.url, subdirectory=combined, asks_bitbucket=source.asks_bitbucket
+    )
 
 
 class _Head(HTMLParser):
-    """Looks for the one element that leads on, in the head of a page."""
+    """Finds the first `terraform-get` meta tag in a page's head."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -95,18 +97,18 @@ class _Head(HTMLParser):
         self._over = False
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        found = dict(reversed(attrs))
+        attributes = dict(reversed(attrs))
         if tag == "body":
             self._over = True
-        elif tag == "meta" and found.get("name") == _META and not self._over and not self.address:
-            self.address = found.get("content") or ""
+        elif tag == "meta" and attributes.get("name") == _META and not self._over and not self.address:
+            self.address = attributes.get("content") or ""
 
     def handle_endtag(self, tag: str) -> None:
         self._over |= tag == "head"
 
 
 def address_in_page(body: bytes) -> str:
-    """The address that a page leads on to by its `terraform-get` element; empty for none."""
-    head = _Head()
-    head.feed(body.decode("utf-8", "replace"))
-    return head.address
+    """Return the address in a page's `terraform-get` meta tag, or an empty string."""
+    parser = _Head()
+    parser.feed(body.decode("utf-8", "replace"))
+    return parser.address

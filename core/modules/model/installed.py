@@ -1,6 +1,6 @@
-"""What a client wrote down of the modules that it installed: `modules/modules.json` in its data folder.
+"""Parse `modules/modules.json`, the manifest that `init` writes to its data directory.
 
-It says where each lies and by which address it was asked for. What the address led to is not in it.
+It records each module's directory and source address, but not the resolved revision.
 """
 
 from __future__ import annotations
@@ -22,29 +22,26 @@ DATA_FOLDER: Final = ".terraform"
 
 
 class InstalledState(LabelledEnum):
-    """What a client has of a module."""
-
     INSTALLED = "installed", "installed"
     NOT_INSTALLED = "not installed", "not installed"
-    """No client installed it here, as far as is written down."""
+    """Not listed in the manifest."""
     MISSING = "missing", "missing"
-    """It is written down, and its folder is not there."""
+    """Listed in the manifest, but the directory does not exist."""
     OTHER_SOURCE = "installed from another source", "installed from another source"
-    """What lies there was asked for by another address than the call has now."""
+    """The call's source has changed since installation."""
 
 
 class InstalledModule(Struct, frozen=True, kw_only=True):
-    """One entry of the list."""
+    """An entry in `modules.json`."""
 
     source: str
-    """The address as the client has it; it may hold secrets."""
+    """The recorded address. May contain secrets."""
     version: str
-    """Empty but for modules of registries."""
+    """Set only for registry modules."""
     folder: str
     """Relative to the root module, with slashes."""
 
     def is_of(self, source: ModuleSource) -> bool:
-        """Whether it was asked for by this source."""
         try:
             return _comparable(parse_module_source(self.source)) == _comparable(source)
         except ModuleSourceError:
@@ -63,18 +60,18 @@ class _Manifest(msgspec.Struct):
 
 
 def read_installed(data: bytes) -> Mapping[str, InstalledModule]:
-    """The installed modules by their keys, such as `network.subnets`. Raises BodyError."""
-    found: dict[str, InstalledModule] = {}
+    """Return the installed modules by key, such as `network.subnets`. Raises BodyError."""
+    modules: dict[str, InstalledModule] = {}
     for module in read_json(data, _Manifest, whole=True).Modules:
-        if module.Key in found:
+        if module.Key in modules:
             raise BodyError(f"has two entries for “{module.Key[:100]}”")
-        folder = posixpath.normpath(module.Dir.replace("\\", "/")) if module.Dir else ""
-        found[module.Key] = InstalledModule(source=module.Source, version=module.Version, folder=folder)
-    return found
+        directory = posixpath.normpath(module.Dir.replace("\\", "/")) if module.Dir else ""
+        modules[module.Key] = InstalledModule(source=module.Source, version=module.Version, folder=directory)
+    return modules
 
 
 def _comparable(source: ModuleSource) -> object:
-    """The source with its arguments in the order that the client writes them in."""
+    """Return a comparison key that ignores the order of query arguments, which `init` sorts."""
     if not isinstance(source, RemoteSource):
         return source
     url = source.url

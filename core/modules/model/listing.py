@@ -1,4 +1,4 @@
-"""The module calls of a configuration, each with everything that is known of it."""
+"""A configuration's module calls and their audit results."""
 
 from __future__ import annotations
 
@@ -16,45 +16,44 @@ from lockwarden.core.values.clients import Client
 
 
 class ReadingProblem(Struct, frozen=True, kw_only=True):
-    """What could not be read of a configuration."""
+    """A part of the configuration that could not be read."""
 
     path: str
     message: str
-    """A clause."""
     line: int = 0
 
 
 class ListedCall(Struct, frozen=True, kw_only=True):
-    """One call, with what its text says and what lies there."""
+    """A module call with its classification, installation state and check results."""
 
     key: str
-    """The names of the calls that lead there, as `network.subnets`."""
+    """The dotted call path, such as `network.subnets`."""
     call: ModuleCall
     classified: Classified
     installed: InstalledState | None = None
-    """None for a local module, which needs no installation, and where nothing could be installed."""
+    """None for local modules and calls that cannot be installed."""
     own: bool = True
-    """Whether the call stands in the configuration itself, and not in a module that a client installed."""
+    """True if the call is in the user's configuration, not in a downloaded module."""
     folder: str = ""
-    """Where it lies, as people know it; empty where that is not known."""
+    """The module's display path. Empty if unknown."""
     version: str = ""
-    """The version of a registry's module that is installed."""
+    """The installed version of a registry module."""
     package: str = ""
-    """The folder of the whole package that is installed, absolute; empty where there is none."""
+    """The absolute path of the installed package's root, or an empty string."""
     held_against: HeldAgainst | None = None
-    """How it stands to the module lock; None where there is no lock, or nothing to be locked."""
+    """None if there is no module lock or the call is not lockable."""
     resolution: Resolved | Unresolved | None = None
-    """What the source means today; None where nobody was to ask, or nothing is there to be asked."""
+    """None if resolution was not requested or does not apply."""
     lock_change: LockChange | None = None
-    """What the change under review does to its entry in the module lock; None for nothing, and without a base."""
+    """The change to the call's lock entry. None if it is unchanged or there is no base."""
     locked_files: FilesOfEntry = FilesOfEntry.NONE
-    """How the files stand to the package that the change under review locks for it, where it adds the entry."""
+    """Whether the files in a newly added lock entry match the upstream package."""
     comparison: CopyComparison | None = None
-    """How the installed copy stands to the package of its source; None where they were not to be compared."""
+    """The installed copy compared with upstream. None if not requested."""
 
 
 class DiffedCall(Struct, frozen=True, kw_only=True):
-    """One call with what is new in its package, or why that cannot be told."""
+    """A call with its package diff, or the reason that none is available."""
 
     listed: ListedCall
     diff: PackageDiff | Unresolved
@@ -64,15 +63,15 @@ class ModuleListing(Struct, frozen=True, kw_only=True):
     """All module calls of one configuration."""
 
     path: str
-    """The folder as it was named."""
+    """The directory as given by the user."""
     client: Client
-    """By whose rules it was read."""
+    """The client whose file selection rules were used."""
     calls: tuple[ListedCall, ...]
     problems: tuple[ReadingProblem, ...]
     other_files: bool = False
-    """Whether the other client would read other files of it."""
+    """Whether Terraform and OpenTofu would read different files."""
 
     @property
     def not_installed(self) -> int:
-        """How many modules no client installed, so that the calls inside of them are not there."""
+        """The number of uninstalled modules, whose nested calls could not be listed."""
         return sum(call.installed is InstalledState.NOT_INSTALLED for call in self.calls)

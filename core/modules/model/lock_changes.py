@@ -1,4 +1,4 @@
-"""What a change writes into the module lock: entries that come, go, or say something else than the base's."""
+"""Find the module lock entries that a change adds, removes or modifies."""
 
 from __future__ import annotations
 
@@ -16,55 +16,52 @@ from lockwarden.core.values.errors import ModuleSourceError
 _DEFAULT_PORTS: Final = (":443", ":22", ":80")
 _REF_PREFIXES: Final = ("refs/", "tags/", "heads/", "remotes/", "origin/")
 _NO_NAME: Final = frozenset({"ref", "depth", "checksum", "archive"})
-"""Arguments that say how a package is fetched, or that have a place of their own."""
+"""Arguments that only affect the download, or that are compared separately."""
 
 
 class LockChangeKind(StrEnum):
-    """What becomes of an entry."""
-
     ADDED = "added"
     RELOCKED = "relocked"
-    """The source stays, and what it is locked as is something else. The loudest one."""
+    """The same source is locked to different content. The most severe kind."""
     REMOVED = "removed"
 
 
 class FilesOfEntry(StrEnum):
-    """How the files of an entry that a change adds stand to the package of its revision."""
+    """Whether a new entry's files match the upstream package at its revision."""
 
     NONE = "none"
-    """It has none."""
+    """The entry lists no files."""
     TRUE = "true"
     OTHERS = "others"
     OPEN = "open"
-    """They could not be compared."""
 
 
 class LockChange(Struct, frozen=True, kw_only=True):
-    """One entry beside that of the base."""
+    """A module lock entry that differs from the base."""
 
     kind: LockChangeKind
     before: LockedModule | None
-    """What the base has; None for one that is added."""
+    """None if the entry was added."""
     after: LockedModule | None
-    """What the change has; None for one that it removes."""
+    """None if the entry was removed."""
     counts: bool = False
-    """Whether the base's policy lets what the change locks count."""
+    """Whether the base policy accepts entries from the change under review."""
 
     @property
     def entry(self) -> LockedModule:
-        """The change's entry, or the base's where the change has none."""
-        found = self.after or self.before
-        assert found is not None  # noqa: S101 - one of the two is there
-        return found
+        """The new entry, or the old one if it was removed."""
+        entry = self.after or self.before
+        assert entry is not None  # noqa: S101 - at least one side exists
+        return entry
 
     @property
     def respelled(self) -> bool:
-        """Whether the base has the source in another spelling."""
+        """Whether the base writes the same source differently."""
         return self.before is not None and self.after is not None and _key(self.before) != _key(self.after)
 
     @property
     def difference(self) -> str:
-        """How an entry differs that is locked as something else; a clause."""
+        """The old and new value of a relocked entry, for use in a message."""
         before, after = self.before, self.after
         if before is None or after is None:
             return ""
@@ -74,31 +71,30 @@ class LockChange(Struct, frozen=True, kw_only=True):
 
 
 LockChanges = Mapping[tuple[str, str], LockChange]
-"""By the source and version of the entry."""
+"""Keyed by source and version constraint."""
 
 
 def changes_of_lock(
     now: ModuleLock, *, tip: ModuleLock, left: Sequence[ModuleLock], counts: bool = False
 ) -> dict[tuple[str, str], LockChange]:
-    """What a change does to the module lock, by source and version.
+    """Compare the current module lock with the one at the base's `tip`.
 
-    `tip` is the module lock at the tip of the base. `left` is what it was where the change left the base, or at both
-    sides of a merge: an entry that is as it was there is not the change's doing, whatever the tip has. Who locked an
-    entry, and when, is a claim and makes no difference. `counts` is whether the base's policy lets the change lock.
+    `ancestors` are the locks at the merge base, or at both parents of a merge. An entry that matches one of them is not
+    attributed to the change. Authors and timestamps are unverified and are ignored.
     """
-    named = {what_is_named(*_key(module)): module for module in tip.modules}
-    found: dict[tuple[str, str], LockChange] = {}
+    by_identity = {what_is_named(*_key(module)): module for module in tip.modules}
+    changes: dict[tuple[str, str], LockChange] = {}
     for key in dict.fromkeys(map(_key, (*now.modules, *tip.modules))):
         after, before = now.of(*key), tip.of(*key)
         if _says(after) in (_says(before), *(_says(lock.of(*key)) for lock in left)):
             continue
         if before is None:
-            alike = named.get(what_is_named(*key))
-            before = alike if alike is not None and _says(alike) != _says(after) else None
+            equivalent = by_identity.get(what_is_named(*key))
+            before = equivalent if equivalent is not None and _says(equivalent) != _says(after) else None
         kind = LockChangeKind.ADDED if before is None else LockChangeKind.RELOCKED
         kind = LockChangeKind.REMOVED if after is None else kind
-        found[key] = LockChange(kind=kind, before=before, after=after, counts=counts)
-    return found
+        changes[key] = LockChange(kind=kind, before=before, after=after, counts=counts)
+    return changes
 
 
 def _key(entry: LockedModule) -> tuple[str, str]:
@@ -110,7 +106,7 @@ def _says(entry: LockedModule | None) -> object:
 
 
 def what_is_named(source: str, version: str) -> tuple[str, ...]:
-    """What a source and the version beside it name, in one spelling. Equal tuples name one package and revision."""
+    """Return a normalised key that is equal for sources that refer to the same package and revision."""
     try:
         parsed = parse_module_source(source, versioned=bool(version))
         if isinstance(parsed, RegistryModuleSource):
@@ -118,19 +114,19 @@ def what_is_named(source: str, version: str) -> tuple[str, ...]:
         if isinstance(parsed, RemoteSource):
             return _remote(parsed)
     except ModuleSourceError:
-        pass  # it names nothing but itself
+        pass  # compare invalid sources literally
     return (source, version)
 
 
 def _registry(source: RegistryModuleSource, version: str) -> tuple[str, ...]:
-    wanted = "".join(version.split()).removeprefix("=").removeprefix("v")
-    return ("registry", source.host.ascii, source.namespace.lower(), source.name.lower(), source.target, wanted)
+    constraint = "".join(version.split()).removeprefix("=").removeprefix("v")
+    return ("registry", source.host.ascii, source.namespace.lower(), source.name.lower(), source.target, constraint)
 
 
 def _remote(source: RemoteSource) -> tuple[str, ...]:
     if source.getter is Getter.OCI:
-        found = oci_source(source)
-        return ("oci", str(found.repository), found.reference)
+        parsed = oci_source(source)
+        return ("oci", str(parsed.repository), parsed.reference)
     url = source.url
     host = url.host.lower()
     for port in _DEFAULT_PORTS:
@@ -141,7 +137,6 @@ def _remote(source: RemoteSource) -> tuple[str, ...]:
 
 
 def _ref(ref: str) -> str:
-    """A name of git without what says of which kind it is."""
     for prefix in _REF_PREFIXES:
         ref = ref.removeprefix(prefix)
     return "" if ref == "HEAD" else ref

@@ -36,9 +36,8 @@ from lockwarden.core.values.hints import Action, Hint
 _T = TypeVar("_T")
 MODULE_LOCK: Final = ".lockwarden/modules.hcl"
 MAX_BYTES: Final = 16 * 1024 * 1024
-"""Size of the file."""
 MAX_FILES: Final = 2_000
-"""Files of one module."""
+"""Per module."""
 HEADER: Final = """\
 # What the sources of modules meant, and which files they were, when they were accepted. The clients do not read it.
 # Lockwarden adds a block for each source that has none; to accept a change, remove the block and lock again.
@@ -53,34 +52,33 @@ _AT: Final = "%Y-%m-%dT%H:%M:%SZ"
 
 
 class LockedModule(Struct, frozen=True, kw_only=True):
-    """What one source was when it was accepted."""
+    """The accepted revision and files of one source."""
 
     source: str
-    """As the calls have it."""
+    """As written in the module block."""
     version: str = ""
-    """The constraint of the calls."""
+    """The version constraint."""
     revision: str = ""
-    """The commit or digest that it meant; empty where that was not known."""
+    """The commit ID or digest. Empty if the source was not resolved."""
     files: tuple[tuple[str, str], ...] = ()
-    """Paths and SHA-256 digests of what was installed, sorted; none where nothing was."""
+    """Sorted paths and SHA-256 digests. Empty if the module was not installed."""
     by: str
     at: datetime
     line: int = 0
 
     @property
     def h1(self) -> str:
-        """The `h1` of all files together, by the rules for packages of providers."""
+        """The `h1` of the files, computed as for provider packages."""
         return str(h1_of_members((path.encode(), bytes.fromhex(digest)) for path, digest in self.files))
 
 
 class ModuleLock(Struct, frozen=True, kw_only=True, dict=True):
-    """All entries of one file, in its order."""
+    """A parsed module lock, with entries in file order."""
 
     data: bytes = b""
     modules: tuple[LockedModule, ...] = ()
 
     def of(self, source: str, version: str) -> LockedModule | None:
-        """The entry of a source with a constraint."""
         return self._by_source.get((source, version))
 
     @cached_property
@@ -89,44 +87,46 @@ class ModuleLock(Struct, frozen=True, kw_only=True, dict=True):
 
 
 class HeldAgainst(Struct, frozen=True, kw_only=True):
-    """One call beside its entry."""
+    """The result of comparing an installed module with its lock entry."""
 
     entry: LockedModule | None
     differences: tuple[str, ...] = ()
-    """How the installed files differ from the locked ones; clauses."""
+    """Descriptions of the differing files."""
     open: str = ""
-    """Why the installed files could not be compared; a clause."""
 
 
 def differences_of(expected: Mapping[str, str], tree: Mapping[str, str]) -> tuple[str, ...]:
-    """How an installed tree, by path its files' SHA-256, differs from what it should be; clauses, the first of them.
+    """Describe the first few differences between two maps of path to SHA-256.
 
-    A second copy of a package has nothing whose name begins with a dot, so that its absence counts only beside others
-    of the kind.
+    See `select_expected_files` for how dotfiles are treated.
     """
-    wanted = as_copied(expected, tree)
-    differences = [f"{path} is gone" for path in sorted(wanted.keys() - tree.keys())]
-    differences += [f"{path} is new" for path in sorted(tree.keys() - wanted.keys())]
-    differences += [f"{path} is changed" for path in sorted(wanted.keys() & tree.keys()) if wanted[path] != tree[path]]
-    more = len(differences) - _SHOWN
-    shown = tuple(differences[:_SHOWN])
-    return (*shown, f"and {more} more") if more > 0 else shown
+    expected_files = as_copied(expected, tree)
+    differences = [f"{path} is gone" for path in sorted(expected_files.keys() - tree.keys())]
+    differences += [f"{path} is new" for path in sorted(tree.keys() - expected_files.keys())]
+    differences += [
+        f"{path} is changed"
+        for path in sorted(expected_files.keys() & tree.keys())
+        if expected_files[path] != tree[path]
+    ]
+    omitted = len(differences) - _SHOWN
+    listed = tuple(differences[:_SHOWN])
+    return (*listed, f"and {omitted} more") if omitted > 0 else listed
 
 
 def as_copied(expected: Mapping[str, _T], tree: Iterable[str]) -> Mapping[str, _T]:
-    """What should be there of a package in an installed tree.
+    """Return the package files that an installed tree should contain.
 
-    All of it; where the tree looks like a client's second copy of a package, all but names that begin with a dot.
+    `init` omits dotfiles when it copies an already downloaded package, so they are expected only if the tree has some.
     """
     if any(_hidden(path) for path in tree):
         return expected
-    return {path: each for path, each in expected.items() if not _hidden(path)}
+    return {path: value for path, value in expected.items() if not _hidden(path)}
 
 
 def held_against_entry(entry: LockedModule | None, tree: Mapping[str, str] | str | None) -> HeldAgainst:
-    """How an installed tree, by path its files' SHA-256, differs from an entry; see `differences_of`.
+    """Compare installed files with a lock entry.
 
-    The tree is None where nothing is installed, and a text where it cannot be read.
+    `tree` is None if the module is not installed, or an error message if it is unreadable.
     """
     if entry is None or tree is None:
         return HeldAgainst(entry=entry)
@@ -142,7 +142,7 @@ def _hidden(path: str) -> bool:
 
 
 def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:
-    """Read the file. Raises ModuleLockError with all that is wrong."""
+    """Parse a module lock. Raises ModuleLockError with all diagnostics."""
     diagnostics = BlockDiagnostics()
     modules: dict[tuple[str, str], LockedModule] = {}
     try:
@@ -161,7 +161,7 @@ def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:
 
 
 def _entry(block: BlockReader) -> LockedModule | None:
-    version, revision, by = block.text("version"), block.text("revision"), block.text("by", required=True)
+    version, revision, author = block.text("version"), block.text("revision"), block.text("by", required=True)
     if revision is not None and not _REVISION.fullmatch(revision.value):
         block.diagnostics.add(revision.line, f"{shown_name(revision.value)} is neither a commit nor a digest")
     files: list[tuple[str, str]] = []
@@ -171,16 +171,16 @@ def _entry(block: BlockReader) -> LockedModule | None:
             block.diagnostics.add(text.line, f"{shown_name(text.value)} is not a SHA-256, two blanks and a path")
         else:
             files.append((match["path"], match["digest"]))
-    at = _time(block)
-    if by is None or at is None:
+    timestamp = _time(block)
+    if author is None or timestamp is None:
         return None
     entry = LockedModule(
         source=block.label,
         version="" if version is None else version.value,
         revision="" if revision is None else revision.value,
         files=tuple(sorted(files)),
-        by=by.value,
-        at=at,
+        by=author.value,
+        at=timestamp,
         line=block.line,
     )
     h1 = block.text("h1", required=bool(files))
@@ -206,21 +206,21 @@ def _time(block: BlockReader) -> datetime | None:
 
 
 def with_modules(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
-    """The bytes of the file with these entries, in the place of those that the same sources have; all else stays.
+    """Return the file with `entries` added or replaced, preserving everything else.
 
-    Raises OwnFileEditError when the file would not say exactly what it should.
+    Raises OwnFileEditError if the result does not parse back to the intended entries.
     """
-    given = [replace(entry, line=0, at=entry.at.astimezone(UTC).replace(microsecond=0)) for entry in entries]
-    known = {
+    new_entries = [replace(entry, line=0, at=entry.at.astimezone(UTC).replace(microsecond=0)) for entry in entries]
+    replacements = {
         (module.source, module.version): module
-        for module in given
+        for module in new_entries
         if lock.of(module.source, module.version) is not None
     }
     data = lock.data
-    for old in reversed(lock.modules):  # from the end, so that the lines of those before stay
-        if (new := known.get((old.source, old.version))) is not None:
+    for old in reversed(lock.modules):  # in reverse, so that earlier line numbers stay valid
+        if (new := replacements.get((old.source, old.version))) is not None:
             data = _replaced(data, old.line, _block(new))
-    added = [module for module in given if (module.source, module.version) not in known]
+    added = [module for module in new_entries if (module.source, module.version) not in replacements]
     for module in added:
         data = appended(data, _block(module) if data else f"{HEADER}\n{_block(module)}")
     try:
@@ -228,8 +228,8 @@ def with_modules(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
     except ModuleLockError as error:
         problem = error.diagnostics[0]
         raise OwnFileEditError(f"{MODULE_LOCK} cannot say it: {problem.message}", hint=problem.hint) from error
-    kept = [known.get((module.source, module.version)) or replace(module, line=0) for module in lock.modules]
-    if [replace(module, line=0) for module in after.modules] != [*kept, *added]:
+    existing = [replacements.get((module.source, module.version)) or replace(module, line=0) for module in lock.modules]
+    if [replace(module, line=0) for module in after.modules] != [*existing, *added]:
         raise OwnFileEditError(f"{MODULE_LOCK} would not say exactly what is to be locked")
     return data
 
@@ -244,13 +244,13 @@ def _block(entry: LockedModule) -> str:
 
 
 def _replaced(data: bytes, line: int, block: str) -> bytes:
-    """The file with another block in the place of the one that begins on a line and ends with a brace on its own."""
+    """Replace the block that starts at `line`. Its closing brace must be on its own line."""
     lines = data.split(b"\n")
-    end = next((place for place in range(line - 1, len(lines)) if lines[place].rstrip() == b"}"), None)
+    end = next((index for index in range(line - 1, len(lines)) if lines[index].rstrip() == b"}"), None)
     if end is None:
         raise OwnFileEditError(
             f"{MODULE_LOCK}:{line}: nobody can tell where the block ends", hint="put its last brace on a line"
         )
     crlf = b"\r" if lines[end].endswith(b"\r") else b""
-    new = [each.encode("utf-8", "replace") + crlf for each in block.rstrip("\n").split("\n")]
-    return b"\n".join([*lines[: line - 1], *new, *lines[end + 1 :]])
+    new_lines = [text.encode("utf-8", "replace") + crlf for text in block.rstrip("\n").split("\n")]
+    return b"\n".join([*lines[: line - 1], *new_lines, *lines[end + 1 :]])

@@ -1,6 +1,6 @@
-"""Sources of module packages in OCI registries: `oci://REGISTRY/REPOSITORY[//SUBDIR][?tag=TAG|?digest=DIGEST]`.
+"""Parse OCI module sources: `oci://REGISTRY/REPOSITORY[//SUBDIR][?tag=TAG|?digest=DIGEST]`.
 
-Rules and refusals are those of OpenTofu (`internal/getmodules/oci_getter.go`).
+Validation and error messages follow OpenTofu (`internal/getmodules/oci_getter.go`).
 """
 
 from __future__ import annotations
@@ -24,28 +24,28 @@ class OciModuleSource(Struct, frozen=True, kw_only=True):
 
     repository: OciRepository
     tag: str = ""
-    """Empty where a digest is given."""
+    """Empty if `digest` is set."""
     digest: Digest | None = None
     subdirectory: str = ""
 
     @property
     def reference(self) -> str:
-        """The tag or digest that the registry is asked for."""
+        """The tag or digest to request."""
         return self.tag if self.digest is None else str(self.digest)
 
     @property
     def whole(self) -> OciModuleSource:
-        """The repository as a source, whatever is wanted of it."""
+        """The source without its tag, digest or subdirectory."""
         return OciModuleSource(repository=self.repository)
 
     def __str__(self) -> str:
-        below = f"//{self.subdirectory}" if self.subdirectory else ""
+        suffix = f"//{self.subdirectory}" if self.subdirectory else ""
         argument = f"tag={self.tag}" if self.digest is None else f"digest={self.digest}"
-        return f"oci://{self.repository}{below}?{argument}"
+        return f"oci://{self.repository}{suffix}?{argument}"
 
 
 def oci_source(source: RemoteSource) -> OciModuleSource:
-    """The repository and what is wanted of it. Raises ModuleSourceError for what the client refuses."""
+    """Parse an OCI source. Raises ModuleSourceError if OpenTofu would reject it."""
     if source.getter is not Getter.OCI or source.url.scheme != "oci":
         raise ModuleSourceError(
             "oci source type only supports oci URL scheme", hint="write oci://REGISTRY/REPOSITORY?tag=TAG"
@@ -69,20 +69,20 @@ def oci_source(source: RemoteSource) -> OciModuleSource:
 
 
 def _arguments(source: RemoteSource) -> tuple[str, Digest | None]:
-    given: dict[str, str] = {}
+    arguments: dict[str, str] = {}
     for name, value in source.url.query:
-        if name in given:
+        if name in arguments:
             raise ModuleSourceError(f"too many “{name[:_LONGEST]}” arguments")
-        given[name] = value
-    given.pop("archive", None)  # a false one, which the client drops
-    unknown = sorted(given.keys() - {"tag", "digest"})
+        arguments[name] = value
+    arguments.pop("archive", None)  # only a false value gets here, and OpenTofu drops it
+    unknown = sorted(arguments.keys() - {"tag", "digest"})
     for name in ("tag", "digest"):
-        if given.get(name) == "":
+        if arguments.get(name) == "":
             raise ModuleSourceError(f"{name} argument must not be empty")
     digest: Digest | None = None
-    if "digest" in given:
+    if "digest" in arguments:
         try:
-            digest = Digest.parse(given["digest"])
+            digest = Digest.parse(arguments["digest"])
         except ValueError as error:
             raise ModuleSourceError(f"invalid digest: {error}") from error
     if unknown:
@@ -92,11 +92,11 @@ def _arguments(source: RemoteSource) -> tuple[str, Digest | None]:
             f"unsupported argument{plural} {names}",
             hint="a source in an OCI registry has “tag” or “digest”, or neither",
         )
-    if digest is not None and "tag" in given:
+    if digest is not None and "tag" in arguments:
         raise ModuleSourceError(
             "cannot set both “tag” and “digest” arguments", hint="the digest alone says which package is meant"
         )
-    return given.get("tag", ""), digest
+    return arguments.get("tag", ""), digest
 
 
 def _repository(source: RemoteSource) -> OciRepository:

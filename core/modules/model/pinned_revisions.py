@@ -1,4 +1,4 @@
-"""The revision that a source names by itself, so that nobody has to be asked and nobody can move it."""
+"""Extract the revision from an immutable source, without network access."""
 
 from __future__ import annotations
 
@@ -10,11 +10,10 @@ from lockwarden.core.modules.model.sources import Getter, RemoteSource
 from lockwarden.core.values.errors import ModuleSourceError
 
 _SHA256 = 64
-"""Hexadecimal digits."""
 
 
 def own_revision(call: ModuleCall, default_registry: str) -> Resolved | None:
-    """The commit, or the digest of the manifest or archive, that a call names; None where it names none."""
+    """Return the commit ID or digest written in a call's source, if there is one."""
     try:
         source = call.parsed(default_registry)
     except ModuleSourceError:

@@ -1,7 +1,6 @@
-"""How far the source of a module pins what is installed, told from the call alone; no server is asked.
+"""Classify how tightly a module call pins its content, without network access.
 
-The classes are five, from what can never mean something else to what may do so at any time. A registry may lead a
-version to an address of any class, so a version is never more than a name.
+A registry can point a version at any address, so even an exact version is mutable.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ _SHORT_COMMIT: Final = re.compile(r"[0-9A-Fa-f]{7,39}")
 _RELEASE: Final = re.compile(
     r"refs/tags/.+|v?[0-9]+(?:\.[0-9]+)*(?:[-+][\w.+-]+)?|[\w./-]+[/-]v?[0-9]+\.[0-9]+\.[0-9]+[\w.+-]*"
 )
-"""What tags of releases look like, also of one module among several in a repository."""
+"""Matches typical release tags, including prefixed tags in a monorepo."""
 _LONGEST_NAME: Final = 255
 _TERM: Final = re.compile(
     r"\s*(?P<operator>=|!=|>=|<=|~>|>|<|)\s*v?[0-9]+(?:\.[0-9]+)*(?:-[0-9A-Za-z.~-]+)?(?:\+[0-9A-Za-z.~-]+)?\s*"
@@ -35,48 +34,45 @@ _SHOWN: Final = 100
 
 
 class Pinning(LabelledEnum):
-    """How far a source pins what is installed."""
+    """How tightly a source pins the installed content."""
 
     IMMUTABLE = "immutable", "immutable"
-    """It names its content by a digest."""
+    """Pinned by digest or full commit ID."""
     NAMED = "named, mutable", "named, mutable"
-    """It names a release, and whoever holds the name can have it mean something else."""
+    """Pinned to a tag or version that its owner can move."""
     FLOATING = "floating", "floating"
-    """It means the newest there is, or whatever lies there."""
+    """Follows the latest content."""
     LOCAL = "local", "local"
-    """Part of the package that calls it, and as pinned as that one."""
+    """Part of the calling package, and pinned with it."""
     UNKNOWN = "unknown", "unknown"
-    """Its value cannot be known without running the configuration."""
+    """Only known at run time."""
     REFUSED = "refused", "refused"
-    """The client does not install it."""
+    """Rejected by `init`."""
 
 
 class Classified(Struct, frozen=True, kw_only=True):
-    """What the text of a call says of what it installs."""
+    """The properties of a source that can be read from its address."""
 
     kind: str
-    """Such as git or registry, in one word; empty where that is not known."""
+    """The source type, such as `git` or `registry`. Empty if unknown."""
     pinning: Pinning
     reason: str
-    """A clause."""
     unverifiable_transport: str = ""
-    """Why anybody on the way could change it; a clause, empty where nobody could."""
+    """Why the transport is insecure, or an empty string."""
     secrets: tuple[str, ...] = ()
-    """What in the address may be a secret; names, never values."""
+    """Names of the possible secrets in the address, never their values."""
 
 
 def unknown(reason: str) -> Classified:
-    """The class of a source that is no constant."""
     return Classified(kind="", pinning=Pinning.UNKNOWN, reason=reason)
 
 
 def refused(error: ModuleSourceError) -> Classified:
-    """The class of a source that the client refuses."""
     return Classified(kind="", pinning=Pinning.REFUSED, reason=error.message)
 
 
 def classify(source: ModuleSource, version: str = "") -> Classified:
-    """The class of a source; `version` is what the call says beside a registry's address, and empty without."""
+    """Classify a source. `version` is the constraint of a registry module, if any."""
     match source:
         case LocalSource():
             return Classified(kind="local", pinning=Pinning.LOCAL, reason="it is part of the package that calls it")
@@ -100,12 +96,12 @@ def _version(version: str) -> tuple[Pinning, str]:
     if not version.strip():
         return Pinning.FLOATING, "without a version the newest is installed"
     terms = [_TERM.fullmatch(term) for term in version.split(",")]
-    shown = version[:_SHOWN]
+    excerpt = version[:_SHOWN]
     if len(version) > _LONGEST_VERSION or any(term is None for term in terms):
-        return Pinning.REFUSED, f"“{shown}” is not a constraint on versions"
+        return Pinning.REFUSED, f"“{excerpt}” is not a constraint on versions"
     if any(term is not None and term["operator"] in {"", "="} for term in terms):
         return Pinning.NAMED, "the registry says what the version is, and may say something else another time"
-    return Pinning.FLOATING, f"the newest version that fits “{shown}” is installed"
+    return Pinning.FLOATING, f"the newest version that fits “{excerpt}” is installed"
 
 
 def _remote(source: RemoteSource) -> tuple[Pinning, str]:
@@ -126,7 +122,7 @@ def _remote(source: RemoteSource) -> tuple[Pinning, str]:
 
 def _git(source: RemoteSource) -> tuple[Pinning, str]:
     ref = source.url.first("ref")
-    shown = ref[:_SHOWN]
+    excerpt = ref[:_SHOWN]
     if not ref:
         return Pinning.FLOATING, "without “ref” it is the newest commit of the default branch"
     if _COMMIT.fullmatch(ref):
@@ -134,10 +130,13 @@ def _git(source: RemoteSource) -> tuple[Pinning, str]:
             return Pinning.REFUSED, "git cannot fetch a commit by its ID together with “depth”"
         return Pinning.IMMUTABLE, "it names a commit by its whole ID"
     if _SHORT_COMMIT.fullmatch(ref):
-        return Pinning.NAMED, f"“{shown}” may be the beginning of a commit's ID, and a branch or tag can have the name"
+        return (
+            Pinning.NAMED,
+            f"“{excerpt}” may be the beginning of a commit's ID, and a branch or tag can have the name",
+        )
     if _is_release(ref):
-        return Pinning.NAMED, f"“{shown}” looks like a tag, and a tag can be moved"
-    return Pinning.FLOATING, f"“{shown}” may be a branch, which moves with every push"
+        return Pinning.NAMED, f"“{excerpt}” looks like a tag, and a tag can be moved"
+    return Pinning.FLOATING, f"“{excerpt}” may be a branch, which moves with every push"
 
 
 def _is_release(name: str) -> bool:
@@ -158,14 +157,14 @@ def _mercurial(source: RemoteSource) -> tuple[Pinning, str]:
 
 def _oci(source: RemoteSource) -> tuple[Pinning, str]:
     try:
-        found = oci_source(source)
+        parsed = oci_source(source)
     except ModuleSourceError as error:
         return Pinning.REFUSED, error.message
-    if found.digest is not None:
+    if parsed.digest is not None:
         return Pinning.IMMUTABLE, "it names the manifest by its digest"
-    if found.tag == DEFAULT_TAG:
+    if parsed.tag == DEFAULT_TAG:
         return Pinning.FLOATING, "the tag “latest” moves with every release"
-    return Pinning.NAMED, f"the tag “{found.tag}” can be moved"
+    return Pinning.NAMED, f"the tag “{parsed.tag}” can be moved"
 
 
 def _archive(source: RemoteSource) -> tuple[Pinning, str]:
@@ -196,19 +195,19 @@ def _transport(source: RemoteSource) -> str:
     if source.scheme == "http":
         return "plain http can be changed by anybody on the way"
     if source.getter is Getter.GIT and source.scheme not in _GIT_SCHEMES:
-        how = (
+        reason = (
             "the protocol git:// knows no encryption"
             if source.scheme == "git"
             else "git takes the scheme for a program"
         )
-        return f"{how}, so nobody is known to be at the other end"
+        return f"{reason}, so nobody is known to be at the other end"
     return ""
 
 
 def _secrets(source: RemoteSource) -> list[str]:
     user = source.url.user
-    found = []
+    names = []
     if user and (":" in user or source.scheme not in {"ssh", "git+ssh"}):
-        found.append("a user name or password")
-    found += [f"“{name[:_SHOWN]}”" for name, value in source.url.query if value and has_secret_name(name)]
-    return list(dict.fromkeys(found))
+        names.append("a user name or password")
+    names += [f"“{name[:_SHOWN]}”" for name, value in source.url.query if value and has_secret_name(name)]
+    return list(dict.fromkeys(names))

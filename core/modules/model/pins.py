@@ -1,4 +1,4 @@
-"""Writes into calls what their sources mean today: the same sources, so that they cannot mean anything else."""
+"""Rewrite `source` attributes to pin their current revisions."""
 
 from __future__ import annotations
 
@@ -15,46 +15,46 @@ from lockwarden.core.values.source_redaction import redacted_source
 
 
 class PinnedFile(Struct, frozen=True, kw_only=True):
-    """A file of a configuration with other sources in it."""
+    """A configuration file before and after pinning."""
 
     path: str
-    """As people know it."""
+    """The display path."""
     file: str
-    """Where it lies, absolute."""
+    """The absolute path."""
     calls: tuple[str, ...]
-    """The keys of the calls whose sources are others, or rather the first key of each place."""
+    """The keys of the pinned calls, one per edited attribute."""
     before: bytes
     after: bytes
     shown_before: bytes
-    """The same without what may be a secret in a source, for people."""
+    """For display, with possible secrets removed from the sources."""
     shown_after: bytes
 
 
 def pinned_file(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> PinnedFile:
-    """The file, of which `data` was read, with other sources for some of its calls.
+    """Replace the sources of `calls` in the file content `data`.
 
-    Raises FileChangedError when it is not the file that the calls were read from, OwnFileEditError when it would not
-    say exactly what it should.
+    Raises FileChangedError if the calls no longer match the file, and OwnFileEditError if the edit would not give the
+    intended result.
     """
-    wanted: dict[Span, tuple[ListedCall, str]] = {}
+    edits: dict[Span, tuple[ListedCall, str]] = {}
     for listed, pinned in calls:
-        wanted.setdefault(listed.call.span or (0, 0), (listed, pinned))
-    first = next(iter(wanted.values()))[0].call
+        edits.setdefault(listed.call.span or (0, 0), (listed, pinned))
+    first = next(iter(edits.values()))[0].call
     in_json = is_json(first.file)
     try:
         text = data.decode()
         sources = _sources(read_body(text, in_json=in_json))
     except (UnicodeDecodeError, UnreadableProblem) as error:
         raise _changed(first.path) from error
-    if any(sources.get(span) != listed.call.source for span, (listed, _) in wanted.items()):
+    if any(sources.get(span) != listed.call.source for span, (listed, _) in edits.items()):
         raise _changed(first.path)
-    pins = {span: pinned for span, (_, pinned) in wanted.items()}
+    pins = {span: pinned for span, (_, pinned) in edits.items()}
     after = with_texts(text, pins, in_json=in_json)
     data_after = after.encode()
     return PinnedFile(
         path=first.path,
         file=first.file,
-        calls=tuple(listed.key for listed, _ in wanted.values()),
+        calls=tuple(listed.key for listed, _ in edits.values()),
         before=data,
         after=data_after,
         shown_before=_shown(text, in_json=in_json),
@@ -67,24 +67,24 @@ def _changed(path: str) -> FileChangedError:
 
 
 def _sources(body: Body) -> Mapping[Span, str]:
-    """The sources of all calls that are constant texts, by their places."""
-    found: dict[Span, str] = {}
-    waiting = [body]
-    while waiting:
-        inner = waiting.pop()
+    """Return all literal module sources by position."""
+    sources: dict[Span, str] = {}
+    pending = [body]
+    while pending:
+        inner = pending.pop()
         for block in inner.of_type("module"):
             for attribute in block.body.attributes:
                 if attribute.name == "source" and attribute.span is not None and isinstance(attribute.value, Text):
-                    found[attribute.span] = attribute.value.value
-        waiting += [block.body for block in inner.of_type("run")]
-    return found
+                    sources[attribute.span] = attribute.value.value
+        pending += [block.body for block in inner.of_type("run")]
+    return sources
 
 
 def _shown(text: str, *, in_json: bool) -> bytes:
-    """The text without what may be a secret in any source; where nothing is to be hidden, every byte as it is."""
-    hidden = {
-        span: f'"{shown}"'
+    """Redact possible secrets in module sources, leaving all other bytes unchanged."""
+    replacements = {
+        span: f'"{safe_source}"'
         for span, source in _sources(read_body(text, in_json=in_json)).items()
-        if (shown := redacted_source(source)) != source
+        if (safe_source := redacted_source(source)) != source
     }
-    return spliced(text, hidden).encode()
+    return spliced(text, replacements).encode()

@@ -1,7 +1,6 @@
-"""Reads all module calls of a configuration: of the root module, of the local modules that it calls, and of
-the installed ones, by what a client wrote down of them.
+"""Walk the module calls of a root module, its local modules and its installed modules.
 
-It calls nothing and asks nobody. Whatever cannot be read is a problem with its place, and stops nothing else.
+Runs no programs and uses no network. Unreadable parts are reported as problems and do not stop the walk.
 """
 
 from __future__ import annotations
@@ -35,51 +34,46 @@ from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
 
 MAX_CALLS: Final = 10_000
-"""Calls of one configuration; further ones are not read, which is a problem."""
+"""Per configuration. Exceeding it stops the walk and reports a problem."""
 MAX_PROBLEMS: Final = 1_000
 _MODULES: Final = MANIFEST.partition("/")[0]
 LIMITS: Final = Limits(files=50_000, bytes=64 * 1024 * 1024)
 
 
 class ModuleFiles(ConfigurationFiles, Protocol):
-    """The files of a configuration, and what a client installed and wrote down beside them."""
+    """Read access to a configuration and its installed modules."""
 
     def real(self, path: Path) -> Path:
-        """The place that a client finds by a path, which it cleans before it follows links."""
+        """Resolve a path as `init` does, normalising it before following symlinks."""
 
     def holds(self, path: Path) -> bool:
-        """Whether something has this name, be it a link that leads nowhere."""
+        """Return whether the path exists, even as a dangling symlink."""
 
     def read(self, path: Path) -> bytes | None:
-        """The bytes of a file; None for a folder. Raises UnreadableProblem."""
+        """Return a file's contents, or None for a directory. Raises UnreadableProblem."""
 
 
 def list_calls(
     root: Path, files: ModuleFiles, *, named: str, data_folder: str = "", client: Client | None = None
 ) -> ModuleListing:
-    """The module calls of the configuration whose root module is a folder. It raises nothing.
+    """List the module calls under `root`, an absolute path without symlinks. Never raises.
 
-    The folder is absolute and without links; `files` are those of its repository, or of the folder itself, and nothing
-    else is read. `data_folder` is the one that the operator has the client use, when it is not `.terraform`. Without a
-    `client` it is read by the rules of the one that the lock file is of.
+    All reads go through `files`. `data_directory` overrides `.terraform`. `client` defaults to the one that wrote the
+    lock file.
     """
     return _Walk(root, files, named, data_folder, client).listing()
 
 
 class _Folder(Struct, frozen=True, kw_only=True):
-    """A folder of the walk."""
-
     path: Path
     package: Path
-    """The folder that local calls may not leave: the package's, or the repository's."""
+    """The package or repository root, which local calls must not escape."""
     key: str
     above: frozenset[Path]
-    """The folders of the calls that lead here."""
+    """The directories of the calling modules, for cycle detection."""
 
 
 class _Walk:
-    """One walk over a root module and all that it calls."""
-
     def __init__(self, root: Path, files: ModuleFiles, named: str, data_folder: str, client: Client | None) -> None:
         self._root = root
         self._named = named
@@ -95,19 +89,19 @@ class _Walk:
         if self._calls(self._root) is None:
             self._problem(self._root, "there is no configuration in it")
         calls: list[ListedCall] = []
-        waiting = [_Folder(path=self._root, package=self._files.within, key="", above=frozenset())]
-        while waiting:
-            folder = waiting.pop()
-            inner = []
-            for call in self._calls(folder.path) or ():
+        pending = [_Folder(path=self._root, package=self._files.within, key="", above=frozenset())]
+        while pending:
+            directory = pending.pop()
+            children = []
+            for call in self._calls(directory.path) or ():
                 if len(calls) >= MAX_CALLS:
                     self._problem(self._root, f"it has more than {MAX_CALLS} module calls, which is the limit")
                     return self._listed(calls)
-                listed, below = self._listed_call(call, folder, installed)
+                listed, child = self._listed_call(call, directory, installed)
                 calls.append(listed)
-                if below is not None and self._may_go_into(below, call):
-                    inner.append(below)
-            waiting += reversed(inner)
+                if child is not None and self._may_go_into(child, call):
+                    children.append(child)
+            pending += reversed(children)
         return self._listed(calls)
 
     def _listed(self, calls: list[ListedCall]) -> ModuleListing:
@@ -123,7 +117,7 @@ class _Walk:
     def _listed_call(
         self, call: ModuleCall, folder: _Folder, installed: Mapping[str, InstalledModule]
     ) -> tuple[ListedCall, _Folder | None]:
-        """The call, and the folder that it leads to, where that can be told."""
+        """Return the listed call and its module directory, if known."""
         key = f"{folder.key}.{call.name}" if folder.key else call.name
         listed = ListedCall(
             key=key,
@@ -137,29 +131,29 @@ class _Walk:
             source = call.parsed(self._client.default_registry)
         except ModuleSourceError:
             return listed, None
-        above = folder.above | {folder.path}
+        ancestors = folder.above | {folder.path}
         if isinstance(source, LocalSource):
-            place = self._files.real(folder.path / source.path)
-            below = _Folder(path=place, package=folder.package, key=key, above=above)
-            return replace(listed, folder=self._shown(place)), below
+            path = self._files.real(folder.path / source.path)
+            child = _Folder(path=path, package=folder.package, key=key, above=ancestors)
+            return replace(listed, folder=self._shown(path)), child
         entry = installed.get(key)
         if entry is None or not entry.folder:
             return replace(listed, installed=InstalledState.NOT_INSTALLED), None
-        place = self._files.real(self._root / entry.folder)
-        listed = replace(listed, folder=self._shown(place), version=entry.version)
+        path = self._files.real(self._root / entry.folder)
+        listed = replace(listed, folder=self._shown(path), version=entry.version)
         if not entry.is_of(source):
             return replace(listed, installed=InstalledState.OTHER_SOURCE), None
-        if self._is_missing(place):
+        if self._is_missing(path):
             return replace(listed, installed=InstalledState.MISSING), None
-        package = self._package_of(place, key, source.subdirectory)
-        below = _Folder(path=place, package=package, key=key, above=above)
-        return replace(listed, installed=InstalledState.INSTALLED, package=str(package)), below
+        package = self._package_of(path, key, source.subdirectory)
+        child = _Folder(path=path, package=package, key=key, above=ancestors)
+        return replace(listed, installed=InstalledState.INSTALLED, package=str(package)), child
 
     def _package_of(self, place: Path, key: str, subdirectory: str) -> Path:
-        """The folder of the whole package that an installed module lies in.
+        """Find the root of the package that contains an installed module.
 
-        Clients put it into a folder that is called by the key; where the list says otherwise, the sub-directory of the
-        source tells. That of a registry's location stands nowhere, and a pattern could stand for any name.
+        Prefer the directory named after the module key, as `init` creates it. Stripping `subdirectory` is only a
+        fallback, because it may be a glob and a registry's own subdirectory is not recorded.
         """
         modules = self._files.real(self._data_folder / _MODULES)
         package = self._files.real(modules / key)
@@ -169,22 +163,22 @@ class _Walk:
         return place.parents[len(parts) - 1] if parts and place.parts[-len(parts) :] == parts else place
 
     def _may_go_into(self, below: _Folder, call: ModuleCall) -> bool:
-        """Whether a folder that a call leads to is read; if not, it is told why."""
-        why = ""
+        """Return whether the walk can enter `child`, and record a problem if not."""
+        reason = ""
         if below.path in below.above:
-            why = f"the module “{call.name}” calls a folder that leads here, which has no end"
+            reason = f"the module “{call.name}” calls a folder that leads here, which has no end"
         elif not below.path.is_relative_to(self._files.within):
-            why = f"the module “{call.name}” lies outside of the repository: {self._shown(below.path)}"
+            reason = f"the module “{call.name}” lies outside of the repository: {self._shown(below.path)}"
         elif not below.path.is_relative_to(below.package):
-            why = f"the module “{call.name}” lies outside of the package: {self._shown(below.path)}"
+            reason = f"the module “{call.name}” lies outside of the package: {self._shown(below.path)}"
         elif self._calls(below.path) is None:
-            why = f"the module “{call.name}” is missing, or has no configuration: {self._shown(below.path)}"
-        if why:
-            self._add(ReadingProblem(path=call.path, line=call.line, message=why))
-        return not why
+            reason = f"the module “{call.name}” is missing, or has no configuration: {self._shown(below.path)}"
+        if reason:
+            self._add(ReadingProblem(path=call.path, line=call.line, message=reason))
+        return not reason
 
     def _calls(self, folder: Path) -> tuple[ModuleCall, ...] | None:
-        """The calls of one folder, which is read once; None when it has no configuration."""
+        """Return a directory's calls (cached), or None if it has no configuration."""
         if folder not in self._known:
             files = list(self._read(folder, tests=folder == self._root))
             if folder == self._root:
@@ -193,25 +187,27 @@ class _Walk:
         return self._known[folder]
 
     def _read(self, folder: Path, *, tests: bool, only_tests: bool = False) -> Iterator[CallsFile | None]:
-        """The files of a folder; None for one that cannot be read."""
+        """Yield a directory's configuration files, with None for each unreadable one."""
         try:
-            found = self._files.folder(folder)
+            entries = self._files.folder(folder)
         except UnreadableProblem as problem:
             self._problem(folder, problem.message)
             yield None
             return
-        if found is None:
+        if entries is None:
             return
-        if not found.complete:
+        if not entries.complete:
             self._problem(folder, "it has more names than are read")
-        ours, theirs = (chosen_names(found.names, client) for client in (self._client, self._client.other))
-        self._other_files = self._other_files or ours != theirs
-        for name in ours:
+        names, other_client_names = (
+            chosen_names(entries.names, client) for client in (self._client, self._client.other)
+        )
+        self._other_files = self._other_files or names != other_client_names
+        for name in names:
             test = is_test(name)
             if (test and not tests) or (only_tests and not test):
                 continue
             try:
-                body = self._files.body(found.path / name)
+                body = self._files.body(entries.path / name)
             except UnreadableProblem as problem:
                 self._problem(folder / name, f"it cannot be read: {problem.message}", problem.line)
                 yield None
@@ -226,7 +222,7 @@ class _Walk:
                 )
 
     def _installed(self) -> Mapping[str, InstalledModule]:
-        """What a client wrote down; nothing where it wrote nothing."""
+        """Read `modules.json`, treating a missing file as empty."""
         path = self._data_folder / MANIFEST
         if not self._files.holds(path):
             return {}
@@ -246,10 +242,10 @@ class _Walk:
         try:
             return self._files.folder(place) is None
         except UnreadableProblem:
-            return False  # told when it is read
+            return False  # reported when the directory is read
 
     def _client_here(self) -> Client:
-        """The client that keeps the lock file beside the root module; OpenTofu where there is none."""
+        """Detect the client from the lock file, defaulting to OpenTofu."""
         path = self._root / LOCK_FILE_NAME
         if not self._files.holds(path):
             return Client.OPENTOFU
@@ -266,6 +262,6 @@ class _Walk:
             self._problems[problem] = None
 
     def _shown(self, path: Path) -> str:
-        """A path as people know it: from the folder that they named."""
+        """Format a path relative to the directory given by the user."""
         relative = os.path.relpath(path, self._root)
         return os.path.normpath(f"{self._named}/{relative}")

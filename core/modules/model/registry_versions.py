@@ -1,8 +1,8 @@
-"""Which version of a registry's module a constraint means, by the rules of the clients for modules.
+"""Select a registry module's version as Terraform and OpenTofu do.
 
-They are not those for providers: a version may have a `v` before it and any count of numbers, and `~> 1` has no upper
-end. A pre-release is taken only where the constraint is that one version. Source: hashicorp/go-version, which both
-clients use, and OpenTofu's `internal/initwd/module_install.go`.
+Unlike provider versions, these may have a `v` prefix and any number of segments, and `~> 1` has no upper bound. A
+pre-release matches only an exact constraint. Follows hashicorp/go-version and OpenTofu's
+`internal/initwd/module_install.go`.
 """
 
 from __future__ import annotations
@@ -23,40 +23,39 @@ _VERSION: Final = (
 _WHOLE: Final = re.compile(_VERSION)
 _TERM: Final = re.compile(rf"\s*(?P<operator>=|!=|>=|<=|~>|>|<|)\s*{_VERSION}\s*")
 LONGEST: Final = 1_000
-"""Characters of a version or constraint that is read."""
 _NUMBERS: Final = 3
 
 
 class ModuleVersion(Struct, frozen=True, kw_only=True):
-    """A version as the clients read those of modules."""
+    """A module version in go-version syntax."""
 
     numbers: tuple[int, ...]
-    """Three at least."""
+    """Padded to at least three segments."""
     said: int
-    """How many of them are written."""
+    """The number of segments before padding."""
     prerelease: str = ""
     metadata: str = ""
-    """With its plus sign."""
+    """Includes the leading `+`."""
 
     def __str__(self) -> str:
-        """As the registry is asked for it."""
+        """Format the version for a registry request."""
         return f"{'.'.join(map(str, self.numbers))}{f'-{self.prerelease}' if self.prerelease else ''}{self.metadata}"
 
 
 def newest_version(versions: Iterable[str], constraint: str) -> ModuleVersion | None:
-    """The newest of the versions that fits; None for none. What is no version is passed over."""
-    read = (_WHOLE.fullmatch(version) for version in versions if len(version) <= LONGEST)
-    known = [_version(match) for match in read if match is not None]
-    terms = [_TERM.fullmatch(each) for each in constraint.split(",")] if constraint.strip() else []
-    wanted = [(match["operator"], _version(match)) for match in terms if match is not None]
-    if len(wanted) != len(terms) or len(constraint) > LONGEST:
+    """Return the newest version that satisfies `constraint`, ignoring invalid versions."""
+    matches = (_WHOLE.fullmatch(version) for version in versions if len(version) <= LONGEST)
+    available = [_version(match) for match in matches if match is not None]
+    terms = [_TERM.fullmatch(term) for term in constraint.split(",")] if constraint.strip() else []
+    requirements = [(match["operator"], _version(match)) for match in terms if match is not None]
+    if len(requirements) != len(terms) or len(constraint) > LONGEST:
         return None
-    fitting = [version for version in known if _fits(version, wanted)]
-    return max(fitting, key=lambda version: version.numbers, default=None)
+    candidates = [version for version in available if _fits(version, requirements)]
+    return max(candidates, key=lambda version: version.numbers, default=None)
 
 
 def _version(match: re.Match[str]) -> ModuleVersion:
-    numbers = tuple(int(each) for each in match["numbers"].split("."))
+    numbers = tuple(int(segment) for segment in match["numbers"].split("."))
     return ModuleVersion(
         numbers=numbers + (0,) * (_NUMBERS - len(numbers)),
         said=len(numbers),
@@ -76,18 +75,15 @@ def _same(one: ModuleVersion, other: ModuleVersion) -> bool:
 
 
 def _compared(one: ModuleVersion, other: ModuleVersion) -> int:
-    """-1, 0 or 1, by the numbers alone. Numbers that one of the two lacks are 0."""
-    for mine, theirs in zip_longest(one.numbers, other.numbers, fillvalue=0):
-        if mine != theirs:
-            return 1 if mine > theirs else -1
+    """Compare numeric segments, padding with zeros. Return -1, 0 or 1."""
+    for left_segment, right_segment in zip_longest(one.numbers, other.numbers, fillvalue=0):
+        if left_segment != right_segment:
+            return 1 if left_segment > right_segment else -1
     return 0
 
 
 def _holds(version: ModuleVersion, operator: str, boundary: ModuleVersion) -> bool:
-    """Whether a term of a constraint holds for a version that is no pre-release.
-
-    Such a version comes after every pre-release with the same numbers.
-    """
+    """Check a stable version against one term. It sorts after its own pre-releases."""
     order = _compared(version, boundary)
     after = order > 0 or (order == 0 and bool(boundary.prerelease))
     equal = order == 0 and not boundary.prerelease
@@ -109,9 +105,12 @@ def _holds(version: ModuleVersion, operator: str, boundary: ModuleVersion) -> bo
 
 
 def _within(version: ModuleVersion, boundary: ModuleVersion) -> bool:
-    """The upper end of `~>`: all written numbers but the last are the same."""
+    """Check the upper bound of `~>`: only the last written segment may differ."""
     if boundary.prerelease or len(boundary.numbers) > len(version.numbers):
         return False
-    kept = boundary.said - 1
+    prefix_length = boundary.said - 1
     last = len(boundary.numbers) - 1
-    return version.numbers[:kept] == boundary.numbers[:kept] and boundary.numbers[last] <= version.numbers[last]
+    return (
+        version.numbers[:prefix_length] == boundary.numbers[:prefix_length]
+        and boundary.numbers[last] <= version.numbers[last]
+    )

@@ -1,4 +1,4 @@
-"""What a source means today: the commit or digest that it leads to, or why that is not known."""
+"""Requests and results for resolving a module source to a commit or digest."""
 
 from __future__ import annotations
 
@@ -13,66 +13,63 @@ from lockwarden.core.modules.model.sources import Getter, RegistryModuleSource, 
 from lockwarden.core.values.go_addresses import forced_getter, percent_decoded, split_subdirectory
 
 GIT_ARGUMENTS: Final = frozenset({"ref", "depth", "sshkey"})
-"""The arguments of a source that are no part of the repository's address."""
+"""Query arguments that are not part of the repository URL."""
 _EXPRESSION: Final = re.compile(r"[~^:@{}*?\[\\\s]")
 _WHOLE_ID: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
 _BEGINNING: Final = re.compile(r"[0-9A-Fa-f]{7,39}")
 
 
 class GitRepository(Struct, frozen=True):
-    """Where a repository is, and what is wanted of it; without secrets."""
+    """A repository URL, without secrets, and a ref."""
 
     url: str
     ref: str
 
 
 class ArchiveUrl(Struct, frozen=True):
-    """Where an archive is. It may hold secrets, which go to the server and nowhere else."""
+    """An archive URL. May contain secrets, which must only be sent to the server."""
 
     url: str
     kind: str = ""
-    """What the client takes it for; empty where its bytes tell."""
+    """The archive format. Empty to detect it from the content."""
 
 
 PackageSource: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl
 
 
 class PackageLocation(Struct, frozen=True, kw_only=True):
-    """Where the package of a source lies, once registries and pages led on. It may hold secrets."""
+    """A package's location after all indirections. May contain secrets."""
 
     source: PackageSource
     within: tuple[str, ...] = ()
-    """Folders, each within the one before, of which the last alone is the package: pages lead to such."""
+    """Nested subdirectories from `terraform-get` pages. The innermost is the package."""
 
 
 class Resolved(Struct, frozen=True, kw_only=True):
-    """What a source led to when it was asked, or what it names by itself."""
+    """The revision of a source, either queried or pinned in its address."""
 
     revision: str
-    """The commit's ID, or the digest of the manifest."""
+    """The commit ID or digest."""
     package: str = ""
-    """The digest of the package, where there is one beside."""
+    """The package digest, if it differs from `revision`."""
     how: str
-    """A clause."""
     pinned: str = ""
-    """The same source so that it cannot mean anything else; empty where it is so already, or cannot be written. It may
-    hold secrets."""
+    """An immutable form of the source. May contain secrets. Empty if it is already immutable or cannot be pinned."""
     location: PackageLocation | None = None
-    """Where its package lies in the end; None where nobody was asked. It may hold secrets."""
+    """None if the source was not queried. May contain secrets."""
 
 
 class Unresolved(Struct, frozen=True, kw_only=True):
-    """Why it is not known what a source means today."""
+    """The reason a source could not be resolved."""
 
     reason: str
-    """A clause."""
     hint: str
     absent: bool = False
-    """Whether the answer was that there is no such thing; otherwise nobody answered, or nobody was asked."""
+    """True if the server reported that the module does not exist, as opposed to a failed or skipped request."""
 
 
 def git_repository(source: RemoteSource) -> GitRepository | Unresolved:
-    """What a source of git asks for, or why nobody asks: a secret would show in the list of processes."""
+    """Build a Git request. URLs with secrets are rejected because they would appear in the process list."""
     url = source.url
     if url.scheme not in {"https", "ssh"}:
         return Unresolved(reason=f"nobody is asked by {url.scheme or 'no scheme'}", hint="fetch it by https or ssh")
@@ -80,8 +77,8 @@ def git_repository(source: RemoteSource) -> GitRepository | Unresolved:
         return Unresolved(reason="its address names no host", hint="correct the address")
     if url.user is not None and (url.scheme != "ssh" or ":" in url.user):
         return Unresolved(reason="its address holds a secret", hint="take the secret out of the address")
-    others = {name for name, _ in url.query} - GIT_ARGUMENTS - {"archive"}
-    if others or url.first("sshkey"):
+    extra_arguments = {name for name, _ in url.query} - GIT_ARGUMENTS - {"archive"}
+    if extra_arguments or url.first("sshkey"):
         return Unresolved(
             reason="its address has arguments beside “ref” and “depth”", hint="they may be secrets; take them out"
         )
@@ -90,9 +87,9 @@ def git_repository(source: RemoteSource) -> GitRepository | Unresolved:
 
 
 def wanted_references(ref: str) -> tuple[tuple[str, str], ...]:
-    """The references that a name can stand for in a fresh clone, the first one that is there first, each in words.
+    """Return the refs that `ref` could match in a fresh clone, with descriptions, in order of precedence.
 
-    A tag comes before a branch of its name. Nothing for what is no plain name, such as `v1~2`.
+    Tags come before branches. Revision expressions such as `v1~2` have no candidates.
     """
     if ref in {"", "HEAD"}:
         return (("HEAD", "its default branch"),)
@@ -100,65 +97,64 @@ def wanted_references(ref: str) -> tuple[tuple[str, str], ...]:
         return ()
     if ref.startswith("refs/"):
         return ((ref, f"its reference {ref}"),) if ref.startswith("refs/tags/") else ()
-    found = [(f"refs/tags/{ref}", f"its tag {ref}"), (f"refs/heads/{ref}", f"its branch {ref}")]
+    candidates = [(f"refs/tags/{ref}", f"its tag {ref}"), (f"refs/heads/{ref}", f"its branch {ref}")]
     if ref.startswith("tags/"):
-        found.insert(0, (f"refs/{ref}", f"its tag {ref.removeprefix('tags/')}"))
+        candidates.insert(0, (f"refs/{ref}", f"its tag {ref.removeprefix('tags/')}"))
     if ref.startswith("origin/"):
         branch = ref.removeprefix("origin/")
-        found.insert(1, (f"refs/heads/{branch}", f"its branch {branch}"))
-    return tuple(found)
+        candidates.insert(1, (f"refs/heads/{branch}", f"its branch {branch}"))
+    return tuple(candidates)
 
 
 def is_beginning(ref: str) -> bool:
-    """Whether a name may be the beginning of a commit's ID."""
     return _BEGINNING.fullmatch(ref) is not None
 
 
 def revision_in(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
-    """The commit that a name stands for in what `git ls-remote` lists, and a clause that says by which reference."""
+    """Find `ref` in `git ls-remote` output. Return its commit and a description of the match."""
     refs: dict[str, str] = {}
     for line in listing.decode("utf-8", "replace").splitlines():
         commit, _, name = line.partition("\t")
         if _WHOLE_ID.fullmatch(commit):
             refs[name] = commit
-    wanted = wanted_references(ref)
-    there = [(name, what) for name, what in wanted if name in refs]
-    beginning = is_beginning(ref)
-    if beginning and not any(name.startswith("refs/tags/") for name, _ in there):
+    candidates = wanted_references(ref)
+    matches = [(name, description) for name, description in candidates if name in refs]
+    is_short = is_beginning(ref)
+    if is_short and not any(name.startswith("refs/tags/") for name, _ in matches):
         tips = {refs.get(f"{name}^{{}}", commit) for name, commit in refs.items() if not name.endswith("^{}")}
-        begun = sorted(tip for tip in tips if tip.startswith(ref.lower()))
-        if len(begun) == 1:
-            return begun[0], f"the commit that begins with {ref}, which is the end of a branch or has a tag"
-        if begun:
-            return Unresolved(reason=f"{len(begun)} commits begin with “{ref}”", hint="write the whole ID")
-    if there:
-        name, what = there[0]
-        also = f", and not {there[1][1]}" if len(there) > 1 else ""
-        return refs.get(f"{name}^{{}}", refs[name]), f"{what}{also}"
-    if not wanted or beginning:
-        what = (
+        commits = sorted(tip for tip in tips if tip.startswith(ref.lower()))
+        if len(commits) == 1:
+            return commits[0], f"the commit that begins with {ref}, which is the end of a branch or has a tag"
+        if commits:
+            return Unresolved(reason=f"{len(commits)} commits begin with “{ref}”", hint="write the whole ID")
+    if matches:
+        name, description = matches[0]
+        shadowed = f", and not {matches[1][1]}" if len(matches) > 1 else ""
+        return refs.get(f"{name}^{{}}", refs[name]), f"{description}{shadowed}"
+    if not candidates or is_short:
+        description = (
             "the beginning of the ID of no commit at the end of a branch or with a tag"
-            if wanted
+            if candidates
             else "a name that only a clone can tell"
         )
-        return Unresolved(reason=f"“{ref[:100]}” is {what}", hint="write the whole ID of the commit, or a tag")
-    what = f"neither a tag nor a branch “{ref[:100]}”" if ref else "no default branch"
-    return Unresolved(reason=f"the repository has {what}", hint="look at the tags that it has", absent=True)
+        return Unresolved(reason=f"“{ref[:100]}” is {description}", hint="write the whole ID of the commit, or a tag")
+    description = f"neither a tag nor a branch “{ref[:100]}”" if ref else "no default branch"
+    return Unresolved(reason=f"the repository has {description}", hint="look at the tags that it has", absent=True)
 
 
 def pinned_git(source: str, commit: str) -> str:
-    """The source with the commit for its `ref`, all else as it is; `depth` goes, which forbids commits.
+    """Set `ref` to `commit` and drop `depth`, which does not work with commit IDs.
 
-    Empty where the source has a fragment, behind which nothing counts.
+    Return an empty string if the source has a fragment, since appended arguments would be ignored.
     """
     if "#" in source:
         return ""
-    kept = _without(source, {"ref", "depth"})
-    return f"{kept}{'&' if '?' in kept else '?'}ref={commit}"
+    address = _without(source, {"ref", "depth"})
+    return f"{address}{'&' if '?' in address else '?'}ref={commit}"
 
 
 def archive_url(source: RemoteSource, text: str) -> ArchiveUrl | Unresolved:
-    """Where the archive of a source is, by its text; or why nobody asks."""
+    """Build the download URL from the source as written in `text`."""
     if source.url.scheme != "https":
         return Unresolved(reason=f"nobody is asked by {source.url.scheme}", hint="fetch it by https")
     if not source.url.host:
@@ -172,32 +168,31 @@ def archive_url(source: RemoteSource, text: str) -> ArchiveUrl | Unresolved:
 
 
 class PageUrl(Struct, frozen=True):
-    """Where a server says where the package is. It may hold secrets, which go to the server and nowhere else."""
+    """A `terraform-get` URL. May contain secrets, which must only be sent to the server."""
 
     url: str
 
 
 def page_url(source: RemoteSource, text: str) -> PageUrl | Unresolved:
-    """Where a source that is no archive is asked for, by its text; or why nobody asks."""
-    found = archive_url(source, text)
-    if isinstance(found, Unresolved):
-        return found
-    return PageUrl(f"{found.url}{'&' if '?' in found.url else '?'}terraform-get=1")
+    """Build the `terraform-get` URL for an HTTP source that is not an archive."""
+    request = archive_url(source, text)
+    if isinstance(request, Unresolved):
+        return request
+    return PageUrl(f"{request.url}{'&' if '?' in request.url else '?'}terraform-get=1")
 
 
 class RegistryModule(Struct, frozen=True):
-    """A module of a registry, and which versions of it are wanted."""
+    """A registry module and its version constraint."""
 
     source: RegistryModuleSource
     constraint: str
 
 
 ModuleQuestion: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl | PageUrl | RegistryModule
-"""What is asked about a source. Its class says who is asked."""
 
 
 def question_of(source: RemoteSource, text: str) -> ModuleQuestion | Unresolved:
-    """What is asked about a source that was written as `text`, or why nobody is. Raises ModuleSourceError."""
+    """Build the request that resolves a source written as `text`. Raises ModuleSourceError."""
     match source.getter:
         case Getter.OCI:
             return oci_source(source)
@@ -222,15 +217,14 @@ def _not_here(why: str, hint: str) -> Unresolved:
 
 
 def pinned_archive(source: str, digest: str) -> str:
-    """The source with the archive's SHA-256 for its checksum, all else as it is; empty where it has a fragment."""
+    """Set the source's `checksum` argument. Return an empty string if it has a fragment."""
     if "#" in source:
         return ""
-    kept = _without(source, {"checksum"})
-    return f"{kept}{'&' if '?' in kept else '?'}checksum={digest}"
+    address = _without(source, {"checksum"})
+    return f"{address}{'&' if '?' in address else '?'}checksum={digest}"
 
 
 def _without(text: str, names: set[str]) -> str:
-    """The text without the arguments of these names."""
     address, _, query = text.partition("?")
     pairs = [pair for pair in query.split("&") if pair and percent_decoded(pair.partition("=")[0]) not in names]
     return f"{address}?{'&'.join(pairs)}" if pairs else address

@@ -1,7 +1,7 @@
-"""What the `source` of a module call is: a folder, a module of a registry, or an address of its own.
+"""Parse the `source` of a module call.
 
-The order of the questions is OpenTofu's (`internal/addrs/module_source.go`): a beginning with a dot makes it local,
-then whatever can be read as a registry's address is one, and everything else is remote.
+As in OpenTofu (`internal/addrs/module_source.go`), try a local path first, then a registry address, and treat anything
+else as remote.
 """
 
 from __future__ import annotations
@@ -23,25 +23,25 @@ BITBUCKET: Final = "bitbucket.org/"
 
 
 class DetectionProblem(Exception):  # noqa: N818
-    """No detector knows the address, or one knows it and finds it wrong; the message is the end of a sentence."""
+    """A shorthand address is unrecognised or invalid. The message gives the reason."""
 
 
 def whole_address(text: str) -> str:
-    """The address in the form `[GETTER::]URL`, with its sub-directory and query. Raises DetectionProblem."""
+    """Expand an address to `[GETTER::]URL`, keeping its subdirectory and query. Raises DetectionProblem."""
     getter, rest = forced_getter(text)
     bare, subdirectory = split_subdirectory(rest)
     url = read_url(bare)
     if url is not None and url.scheme:
         return text
-    found = _detected(bare)
-    found_getter, found = forced_getter(found)
-    found, inner = split_subdirectory(found)
+    detected = _detected(bare)
+    detected_getter, detected = forced_getter(detected)
+    detected, inner = split_subdirectory(detected)
     subdirectory = cleaned(f"{inner}/{subdirectory}") if inner and subdirectory else inner or subdirectory
     if subdirectory:
-        address, mark, query = found.partition("?")
-        found = f"{address}//{subdirectory}{mark}{query}"
-    getter = getter or found_getter
-    return f"{getter}::{found}" if getter else found
+        address, mark, query = detected.partition("?")
+        detected = f"{address}//{subdirectory}{mark}{query}"
+    getter = getter or detected_getter
+    return f"{getter}::{detected}" if getter else detected
 
 
 def _detected(text: str) -> str:
@@ -50,8 +50,10 @@ def _detected(text: str) -> str:
     match = _SSH.fullmatch(text)
     if match and match[1] == "git":
         path, mark, query = match[3].partition("?")
-        kept = "&".join(f"{name}={value}" for name, value in sorted(read_query(query), key=lambda pair: pair[0]))
-        return f"git::ssh://git@{match[2]}/{path}{mark if kept else ''}{kept}"
+        sorted_query = "&".join(
+            f"{name}={value}" for name, value in sorted(read_query(query), key=lambda pair: pair[0])
+        )
+        return f"git::ssh://git@{match[2]}/{path}{mark if sorted_query else ''}{sorted_query}"
     if text.startswith(BITBUCKET):
         return f"git::https://{text}"
     if ".googleapis.com/" in text:
@@ -75,9 +77,9 @@ def _github(text: str) -> str:
     if len(parts) < 3:
         raise DetectionProblem("addresses at GitHub look like github.com/username/repository")
     repository, hash_, fragment = "/".join(parts[:3]).partition("#")
-    ending = "" if repository.endswith(".git") else ".git"
-    below = f"//{'/'.join(parts[3:])}" if len(parts) > 3 else ""
-    return f"git::https://{repository}{ending}{below}{hash_}{fragment}{mark if query else ''}{query}"
+    suffix = "" if repository.endswith(".git") else ".git"
+    subdirectory = f"//{'/'.join(parts[3:])}" if len(parts) > 3 else ""
+    return f"git::https://{repository}{suffix}{subdirectory}{hash_}{fragment}{mark if query else ''}{query}"
 
 
 def _s3(text: str) -> str:
@@ -93,19 +95,19 @@ def _s3(text: str) -> str:
 
 
 LONGEST_SOURCE: Final = 8_192
-"""Characters. Signed URLs reach four thousand."""
+"""Leaves room for signed URLs, which can reach 4,000 characters."""
 LOCAL_BEGINNINGS: Final = ("./", "../", ".\\", "..\\")
 _NAME: Final = re.compile(r"[0-9A-Za-z](?:[0-9A-Za-z_-]{0,62}[0-9A-Za-z])?")
 _TARGET: Final = re.compile(r"[0-9a-z]{1,64}")
 _RESERVED: Final = frozenset({"github.com", "bitbucket.org"})
 _REGISTRY_FORM: Final = "a module of a registry looks like namespace/name/target, with the registry's host before it"
 _ARCHIVES: Final = ("tar.bz2", "tar.tbz2", "tar.gz", "tar.xz", "tgz", "txz", "zip", "bz2", "gz", "xz")
-"""Kinds of archives, as the client has them; its documentation lists others."""
+"""The formats that `init` implements, which differ from the documented list."""
 _FALSE: Final = frozenset({"0", "f", "F", "false", "False", "FALSE"})
 
 
 class Getter(StrEnum):
-    """What fetches a remote module package."""
+    """The go-getter backend that downloads a remote source."""
 
     FILE = "file"
     GCS = "gcs"
@@ -118,15 +120,13 @@ class Getter(StrEnum):
 
 
 class LocalSource(Struct, frozen=True):
-    """A folder of the same package."""
+    """A directory in the calling package."""
 
     path: str
-    """Cleaned, with slashes; it begins with `./` or `../`."""
+    """Normalised, with forward slashes. Starts with `./` or `../`."""
 
 
 class RegistryModuleSource(Struct, frozen=True, kw_only=True):
-    """A module of a registry."""
-
     host: Hostname
     namespace: str
     name: str
@@ -134,31 +134,31 @@ class RegistryModuleSource(Struct, frozen=True, kw_only=True):
     subdirectory: str = ""
 
     def __str__(self) -> str:
-        below = f"//{self.subdirectory}" if self.subdirectory else ""
-        return f"{self.host}/{self.namespace}/{self.name}/{self.target}{below}"
+        suffix = f"//{self.subdirectory}" if self.subdirectory else ""
+        return f"{self.host}/{self.namespace}/{self.name}/{self.target}{suffix}"
 
 
 class RemoteSource(Struct, frozen=True, kw_only=True):
-    """A package that is fetched by an address of its own."""
+    """A package downloaded directly from a URL."""
 
     getter: Getter
     url: GoUrl
-    """Without its sub-directory. It may hold secrets."""
+    """Excludes the subdirectory. May contain secrets."""
     subdirectory: str = ""
     asks_bitbucket: bool = False
-    """Whether the clients ask Bitbucket what the repository is; here it is taken for one of git."""
+    """`init` queries Bitbucket for the repository type. Lockwarden assumes Git."""
 
     @property
     def archive(self) -> str:
-        """The kind of archive that the client takes the package for; empty where it is none."""
-        said = self.url.first("archive")
-        if said:
-            return said if said not in _FALSE and said in _ARCHIVES else ""
+        """The archive format that `init` would use, or an empty string."""
+        requested = self.url.first("archive")
+        if requested:
+            return requested if requested not in _FALSE and requested in _ARCHIVES else ""
         return next((archive for archive in _ARCHIVES if self.url.path.endswith(f".{archive}")), "")
 
     @property
     def scheme(self) -> str:
-        """The scheme by which the package is fetched, such as `https` or `ssh`."""
+        """The URL scheme, such as `https` or `ssh`."""
         return self.url.scheme
 
 
@@ -168,9 +168,9 @@ ModuleSource: TypeAlias = LocalSource | RegistryModuleSource | RemoteSource
 def parse_module_source(
     text: str, *, versioned: bool = False, default_registry: str = OPENTOFU_REGISTRY
 ) -> ModuleSource:
-    """Read a source as the clients do; `versioned` says that the call has a `version`, which only registries have.
+    """Parse a source as Terraform and OpenTofu do. If `versioned`, it must be a registry address.
 
-    Raises ModuleSourceError, whose message holds no secret.
+    Raises ModuleSourceError, with secrets redacted from the message.
     """
     if len(text) > LONGEST_SOURCE:
         raise ModuleSourceError(
@@ -201,9 +201,9 @@ def _registry(text: str, default_registry: str) -> RegistryModuleSource:
     parts = address.split("/")
     if len(parts) not in {3, 4}:
         raise _refused(text, "it is no registry's address, and only those have versions", hint=_REGISTRY_FORM)
-    written = parts[0] if len(parts) == 4 else default_registry
+    hostname = parts[0] if len(parts) == 4 else default_registry
     try:
-        host = Hostname.parse(written)
+        host = Hostname.parse(hostname)
     except InvalidAddressError as error:
         raise _refused(text, "what stands before its first slash is no registry's host", hint=_REGISTRY_FORM) from error
     if "." not in host.ascii:
@@ -211,9 +211,9 @@ def _registry(text: str, default_registry: str) -> RegistryModuleSource:
     if host.ascii in _RESERVED:
         raise _refused(text, f"{host} is no module registry", hint="leave “version” out to fetch it by git")
     namespace, name, target = parts[-3:]
-    for what, part, grammar in (("namespace", namespace, _NAME), ("name", name, _NAME), ("target", target, _TARGET)):
+    for label, part, grammar in (("namespace", namespace, _NAME), ("name", name, _NAME), ("target", target, _TARGET)):
         if not grammar.fullmatch(part):
-            raise _refused(text, f"its {what} is none that a registry has", hint=_REGISTRY_FORM)
+            raise _refused(text, f"its {label} is none that a registry has", hint=_REGISTRY_FORM)
     return RegistryModuleSource(host=host, namespace=namespace, name=name, target=target, subdirectory=subdirectory)
 
 
@@ -222,30 +222,29 @@ def _remote(text: str) -> RemoteSource:
     if climbs(subdirectory):
         raise _refused(text, "its sub-directory leads outside of the package")
     try:
-        whole = whole_address(address)
+        expanded = whole_address(address)
     except DetectionProblem as problem:
         raise _refused(text, str(problem), hint="a module in a folder begins with ./ or ../") from problem
-    whole, inner = split_subdirectory(whole)
+    expanded, inner = split_subdirectory(expanded)
     if inner:
         subdirectory = cleaned(f"{inner}/{subdirectory}") if subdirectory else inner
     if climbs(subdirectory):
         raise _refused(text, "its sub-directory leads outside of the package")
-    forced, rest = forced_getter(whole)
+    forced, rest = forced_getter(expanded)
     url = read_url(rest)
     if url is None:
         raise _refused(text, "it cannot be read as a URL")
     try:
         getter = Getter(forced or url.scheme)
     except ValueError:
-        known = ", ".join(Getter)
-        raise _refused(text, "nothing fetches sources of this scheme", hint=f"there are {known}") from None
+        supported = ", ".join(Getter)
+        raise _refused(text, "nothing fetches sources of this scheme", hint=f"there are {supported}") from None
     return RemoteSource(
         getter=getter, url=url, subdirectory=subdirectory, asks_bitbucket=address.startswith("bitbucket.org/")
     )
 
 
 def climbs(subdirectory: str) -> bool:
-    """Whether a cleaned path leads out of the folder that it begins in."""
     return subdirectory == ".." or subdirectory.startswith("../")
 
 

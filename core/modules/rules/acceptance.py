@@ -1,4 +1,4 @@
-"""What may be written into the module lock: what a person, or the command, accepts of a source."""
+"""Rules for which modules can be added to the module lock."""
 
 from __future__ import annotations
 
@@ -22,19 +22,17 @@ _IN_THE_WAY: Final = frozenset(
         ProblemCode.MODULE_ABSENT,
     }
 )
-"""What no acceptance can answer."""
+"""Findings that accepting the module would not fix."""
 _ALARMS: Final = frozenset({ProblemCode.MODULE_MOVED, ProblemCode.MODULE_CHANGED})
-"""What a person has to look at, call by call."""
 _NEITHER: Final = "it is neither installed nor known what it means today"
 
 
 def is_lockable(listed: ListedCall) -> bool:
-    """Whether the module lock can have an entry for the source of a call."""
     return listed.classified.pinning not in {Pinning.LOCAL, Pinning.UNKNOWN, Pinning.REFUSED}
 
 
 def why_not_locked(listed: ListedCall, tree: Mapping[str, str] | str | None, revision: str) -> str:
-    """Why the module lock cannot have an entry for a source with these files; a clause, empty where it can."""
+    """Return why the module cannot be locked, or an empty string."""
     if listed.classified.secrets:
         return "its address holds what may be a secret, and the file would hold it too"
     if not listed.call.source.isprintable():
@@ -49,27 +47,27 @@ def why_not_locked(listed: ListedCall, tree: Mapping[str, str] | str | None, rev
 
 
 def why_not_accepted(listed: ListedCall) -> str:
-    """Why a person cannot accept a call as it stands on the screen; a clause, empty where they can."""
+    """Return why the call cannot be accepted in the TUI, or an empty string."""
     if not is_lockable(listed):
         return f"{listed.classified.reason}, so that there is nothing to accept"
-    found = findings_of(listed)
-    in_the_way = next((each for each in found if each.code in _IN_THE_WAY), None)
-    if in_the_way is not None:
-        return f"{in_the_way.message}; no acceptance changes that"
+    findings = findings_of(listed)
+    blocker = next((finding for finding in findings if finding.code in _IN_THE_WAY), None)
+    if blocker is not None:
+        return f"{blocker.message}; no acceptance changes that"
     if listed.resolution is None:
         return Hint("nobody asked what its source means today", Action.QUERY_MODULES)
-    known = isinstance(listed.resolution, Resolved)
-    if not known and listed.installed is not InstalledState.INSTALLED:
+    is_resolved = isinstance(listed.resolution, Resolved)
+    if not is_resolved and listed.installed is not InstalledState.INSTALLED:
         return _NEITHER
     entry = None if listed.held_against is None else listed.held_against.entry
     if entry is None:
         return ""
-    if entry.revision and not known:
+    if entry.revision and not is_resolved:
         return "what its source means today is not known, and its entry has a revision"
-    differs = any(each.code in _ALARMS or each.code is ProblemCode.MODULE_NOT_COMPARED for each in found)
-    return "" if differs or (known and not entry.revision) else "it is accepted as it is"
+    differs = any(finding.code in _ALARMS or finding.code is ProblemCode.MODULE_NOT_COMPARED for finding in findings)
+    return "" if differs or (is_resolved and not entry.revision) else "it is accepted as it is"
 
 
 def accepted_in_bulk(listed: ListedCall) -> bool:
-    """Whether a call may be accepted together with others: never one that means or is something else than before."""
-    return not why_not_accepted(listed) and all(each.code not in _ALARMS for each in findings_of(listed))
+    """Return whether a call can be accepted with others. Moved or modified modules never can."""
+    return not why_not_accepted(listed) and all(finding.code not in _ALARMS for finding in findings_of(listed))

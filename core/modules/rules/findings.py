@@ -1,4 +1,4 @@
-"""What speaks against the module calls of a configuration, as their text and the disk tell, and the exit code."""
+"""Derive findings and an exit code from audited module calls."""
 
 from __future__ import annotations
 
@@ -36,17 +36,16 @@ _RELOCKED: Final = Hint(
 
 
 class ModuleFinding(Struct, frozen=True, kw_only=True):
-    """One thing about a call that somebody has to look at. An error leads to exit code 1, a warning to 3."""
+    """A finding about a module call. Errors give exit code 1, and warnings 3."""
 
     code: ProblemCode
     severity: Severity
     message: str
-    """A sentence without its end."""
     hint: str
 
 
 def findings_of(listed: ListedCall) -> tuple[ModuleFinding, ...]:
-    """What speaks against one call. That a source floats is told by its class, and no finding."""
+    """Return the findings for a call. A floating source is not a finding by itself."""
     return tuple(_findings(listed))
 
 
@@ -54,12 +53,12 @@ def _findings(listed: ListedCall) -> Iterator[ModuleFinding]:
     yield from _of_source(listed.classified)
     yield from _of_copy(listed)
     if isinstance(listed.resolution, Unresolved):
-        said = listed.resolution
+        failure = listed.resolution
         yield ModuleFinding(
-            code=ProblemCode.MODULE_ABSENT if said.absent else ProblemCode.MODULE_UNRESOLVED,
-            severity=Severity.ERROR if said.absent else Severity.WARNING,
-            message=f"what it means today is not known: {said.reason}",
-            hint=said.hint,
+            code=ProblemCode.MODULE_ABSENT if failure.absent else ProblemCode.MODULE_UNRESOLVED,
+            severity=Severity.ERROR if failure.absent else Severity.WARNING,
+            message=f"what it means today is not known: {failure.reason}",
+            hint=failure.hint,
         )
     if listed.lock_change is not None:
         yield _of_change(listed, listed.lock_change)
@@ -70,7 +69,6 @@ def _findings(listed: ListedCall) -> Iterator[ModuleFinding]:
 
 
 def _of_source(found: Classified) -> Iterator[ModuleFinding]:
-    """What its source says of itself."""
     if found.pinning is Pinning.REFUSED:
         yield ModuleFinding(
             code=ProblemCode.MODULE_REFUSED,
@@ -102,7 +100,6 @@ def _of_source(found: Classified) -> Iterator[ModuleFinding]:
 
 
 def _of_copy(listed: ListedCall) -> Iterator[ModuleFinding]:
-    """What its installed copy, or the lack of one, says."""
     if listed.installed is InstalledState.MISSING:
         yield ModuleFinding(
             code=ProblemCode.MODULE_MISSING,
@@ -120,7 +117,7 @@ def _of_copy(listed: ListedCall) -> Iterator[ModuleFinding]:
 
 
 def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFinding]:
-    entry, today, change = held.entry, listed.resolution, listed.lock_change
+    entry, resolution, change = held.entry, listed.resolution, listed.lock_change
     if entry is None:
         if change is None:
             yield ModuleFinding(
@@ -131,11 +128,11 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
             )
         return
     relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.counts
-    if not relocked and isinstance(today, Resolved) and entry.revision and today.revision != entry.revision:
+    if not relocked and isinstance(resolution, Resolved) and entry.revision and resolution.revision != entry.revision:
         yield ModuleFinding(
             code=ProblemCode.MODULE_MOVED,
             severity=Severity.ERROR,
-            message=f"its source means something else: {entry.revision} when it was locked, {today.revision} today",
+            message=f"its source means something else: {entry.revision} when it was locked, {resolution.revision} today",
             hint=_MOVED,
         )
     if held.differences:
@@ -158,66 +155,68 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
 
 
 def _of_change(listed: ListedCall, change: LockChange) -> ModuleFinding:
-    """What a change writes into the module lock for the source of a call, beside what the source means today."""
-    today = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
+    """Check a changed lock entry against the source's current revision."""
+    current_revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
     if change.kind is LockChangeKind.ADDED:
-        return _of_added(change.entry.revision, today, listed.locked_files)
-    accepted = Severity.NOTE if change.counts else Severity.ERROR
+        return _of_added(change.entry.revision, current_revision, listed.locked_files)
+    severity = Severity.NOTE if change.counts else Severity.ERROR
     if change.kind is LockChangeKind.REMOVED:
         return ModuleFinding(
             code=ProblemCode.MODULE_UNLOCKED,
-            severity=accepted,
+            severity=severity,
             message="this change takes its source out of the module lock, and the call stays",
             hint="leave the entry in, or take out the call as well",
         )
-    return relocked(change, today)
+    return relocked(change, current_revision)
 
 
 def relocked(change: LockChange, today: str = "") -> ModuleFinding:
-    """That a change locks a source as something else; `today` is what it means, empty where that is not known."""
+    """Report that a source is locked to different content. `current_revision` is empty if unknown."""
     before, after = change.before, change.after
     moved = before is not None and after is not None and today not in {"", before.revision}
     if moved and after is not None and today == after.revision:
-        how = "it was moved, and its new digest comes with this change: "
+        detail = "it was moved, and its new digest comes with this change: "
     elif moved:
-        how = f"neither is what it means today, {today}: "
+        detail = f"neither is what it means today, {today}: "
     elif today and after is not None and today != after.revision:
-        how = "it still means what the base has: "
+        detail = "it still means what the base has: "
     else:
-        how = ""
-    spelling = "in another spelling, the source is" if change.respelled else "the source is"
+        detail = ""
+    qualifier = "in another spelling, the source is" if change.respelled else "the source is"
     return ModuleFinding(
         code=ProblemCode.MODULE_RELOCKED,
         severity=Severity.NOTE if change.counts else Severity.ERROR,
-        message=f"{spelling} the one that the base has, and this change locks it as something else: {how}"
+        message=f"{qualifier} the one that the base has, and this change locks it as something else: {detail}"
         f"{change.difference}",
         hint=_RELOCKED,
     )
 
 
 def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
-    false = revision and today and revision != today
-    if false or files is FilesOfEntry.OTHERS:
-        what = f"{revision}, and it means {today} today" if false else "files that are not those of its package"
+    wrong_revision = revision and today and revision != today
+    if wrong_revision or files is FilesOfEntry.OTHERS:
+        detail = (
+            f"{revision}, and it means {today} today" if wrong_revision else "files that are not those of its package"
+        )
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_FALSE,
             severity=Severity.ERROR,
-            message=f"what this change locks for its source is not true: {what}",
+            message=f"what this change locks for its source is not true: {detail}",
             hint=Hint(
                 "remove the block, install the module anew, lock again, and look at what differs",
                 Action.REINSTALL_MODULE,
             ),
         )
     if not today or not revision or files is FilesOfEntry.OPEN:
-        what = "what it means today is not known"
+        detail = "what it means today is not known"
         if today:
-            what = f"its files could not be held against its package, {revision}"
+            detail = f"its files could not be held against its package, {revision}"
         if today and not revision:
-            what = f"it names no revision, and its source means {today} today"
+            detail = f"it names no revision, and its source means {today} today"
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_UNCHECKED,
             severity=Severity.WARNING,
-            message=f"this change locks its source, and whether that is true is not known: {what}",
+            message=f"this change locks its source, and whether that is true is not known: {detail}",
             hint=Hint(
                 "lock it where its source answers: lockwarden modules --lock writes down what it means",
                 Action.LOCK_MODULE_REVISION,
@@ -233,17 +232,17 @@ def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
 
 def _compared(listed: ListedCall, found: CopyComparison) -> Iterator[ModuleFinding]:
     differences = "; ".join(found.differences)
-    anew = f"remove {listed.folder} and install it anew"
+    reinstall_hint = f"remove {listed.folder} and install it anew"
     match found.state:
         case CopyState.EQUAL:
             return
         case CopyState.CHANGED:
             code, severity = ProblemCode.MODULE_CHANGED, Severity.ERROR
-            message, hint = f"what is installed was changed here: {differences}", anew
+            message, hint = f"what is installed was changed here: {differences}", reinstall_hint
         case CopyState.DIFFERENT:
             code, severity = ProblemCode.MODULE_DIFFERENT, Severity.ERROR
             message = f"what is installed is not what its source gives today: {differences}"
-            hint = f"{anew}; whether it was changed here, or its source moved, nobody wrote down"
+            hint = f"{reinstall_hint}; whether it was changed here, or its source moved, nobody wrote down"
         case CopyState.OTHER_REVISION:
             code, severity = ProblemCode.MODULE_OTHER_REVISION, Severity.ERROR
             message, hint = f"what is installed is of another revision: {found.reason}", _MOVED
@@ -257,7 +256,7 @@ def _compared(listed: ListedCall, found: CopyComparison) -> Iterator[ModuleFindi
 
 
 def exit_code_of(listings: Iterable[ModuleListing]) -> ExitCode:
-    """2 when something could not be read, 1 for errors, 3 for what is not known."""
+    """Return 2 for unreadable input, 1 for errors, 3 for incomplete checks, or 0."""
     return worst(code for listing in listings for code in _codes(listing))
 
 

@@ -1,4 +1,4 @@
-"""Which calls of modules can be given a source that cannot mean anything else, and why others cannot."""
+"""Rules for which module calls can be pinned to an immutable source."""
 
 from __future__ import annotations
 
@@ -8,38 +8,38 @@ from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.values.hints import Action, Hint
 
 NOTHING_TO_PIN = frozenset({Pinning.LOCAL, Pinning.IMMUTABLE})
-"""Classes of calls that are pinned as far as can be."""
+"""These calls are already fully pinned."""
 
 
 def pinned_source(listed: ListedCall) -> str:
-    """The source to be written into a call; empty where there is none, for which `why_not_pinned` has the reason."""
+    """Return the immutable source to write, or an empty string if `find_pin_blocker` gives a reason."""
     return listed.resolution.pinned if isinstance(listed.resolution, Resolved) and not why_not_pinned(listed) else ""
 
 
 def why_not_pinned(listed: ListedCall) -> str:
-    """Why nothing is to be written into a call; a clause, empty where something is.
+    """Return why a call cannot be pinned, or an empty string.
 
-    What was accepted as something else is not pinned to what it means today: nobody accepted that.
+    A source that moved after it was locked is never pinned, because the new revision has not been accepted.
     """
-    found, today = listed.classified, listed.resolution
-    if found.pinning is Pinning.LOCAL:
+    classification, resolution = listed.classified, listed.resolution
+    if classification.pinning is Pinning.LOCAL:
         return "it is part of the package that calls it"
-    if found.pinning is Pinning.IMMUTABLE:
+    if classification.pinning is Pinning.IMMUTABLE:
         return "its source cannot mean anything else as it is"
-    if found.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
-        return found.reason
+    if classification.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
+        return classification.reason
     if not listed.own:
         return "it stands in an installed module, which the client would replace"
-    if today is None:
+    if resolution is None:
         return Hint("nobody asked what its source means today", Action.QUERY_MODULES)
-    if isinstance(today, Unresolved):
-        return f"what its source means today is not known: {today.reason}"
+    if isinstance(resolution, Unresolved):
+        return f"what its source means today is not known: {resolution.reason}"
     entry = None if listed.held_against is None else listed.held_against.entry
-    if entry is not None and entry.revision and entry.revision != today.revision:
+    if entry is not None and entry.revision and entry.revision != resolution.revision:
         return "its source means something else than what was accepted; look at that first"
-    if not today.pinned and found.kind == "registry":
+    if not resolution.pinned and classification.kind == "registry":
         return "the version of a registry is only a name; call what it leads to to pin it"
-    if not today.pinned:
+    if not resolution.pinned:
         return "its source cannot be written so that it means this and nothing else"
     if listed.call.span is None:
         return "its source is no plain text"

@@ -1,4 +1,4 @@
-"""The modules of a run: every configuration's calls, the module locks that count, and the answer."""
+"""The combined result of a module check."""
 
 from __future__ import annotations
 
@@ -17,34 +17,33 @@ from lockwarden.core.values.severity import Severity
 
 
 class LockReview(Struct, frozen=True, kw_only=True):
-    """One module lock that calls were held against, and what the change does to entries that no call of them has."""
+    """A module lock used in the check, with the changed entries that no checked call uses."""
 
     path: str
-    """As people know it."""
+    """The display path."""
     digest: str = ""
-    """SHA-256 of the one that counts; empty where there is none."""
+    """SHA-256 of the applied lock. Empty if there is none."""
     revision: str = ""
-    """The base that it was read at; empty for the working tree."""
+    """The base revision it was read from. Empty for the working tree."""
     commit: str = ""
     changes: tuple[LockChange, ...] = ()
 
     @property
     def findings(self) -> tuple[tuple[int, LockChange, ModuleFinding], ...]:
-        """What is to be said of these entries, each with its line in the change's file; 0 for one that is gone."""
+        """The findings for `changes`, each with its line number (0 for a removed entry)."""
         return tuple(_of_uncalled(self.changes))
 
 
 class ModuleReview(Struct, frozen=True, kw_only=True):
-    """All configurations of a run, in the order in which they were named."""
+    """The checked configurations, in argument order."""
 
     listings: tuple[ModuleListing, ...]
     locks: tuple[LockReview, ...] = ()
 
     @property
     def exit_code(self) -> ExitCode:
-        """The worst of all."""
-        of_locks = (code_of_finding(finding.severity) for lock in self.locks for _, _, finding in lock.findings)
-        return worst((exit_code_of(self.listings), *of_locks))
+        lock_codes = (code_of_finding(finding.severity) for lock in self.locks for _, _, finding in lock.findings)
+        return worst((exit_code_of(self.listings), *lock_codes))
 
 
 def _of_uncalled(changes: Iterable[LockChange]) -> Iterator[tuple[int, LockChange, ModuleFinding]]:
@@ -63,7 +62,7 @@ def _of_uncalled(changes: Iterable[LockChange]) -> Iterator[tuple[int, LockChang
 
 
 def placed(review: ModuleReview, path_of: Callable[[str], str]) -> ModuleReview:
-    """The same with the paths of files and folders as `path_of` has them."""
+    """Return the review with `map_path` applied to its paths."""
     return replace(
         review,
         listings=tuple(

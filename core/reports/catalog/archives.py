@@ -1,4 +1,4 @@
-"""What is odd about an archive. A package is refused by the clients, or read differently by different readers."""
+"""Problem descriptions for invalid or ambiguous zip archives."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is wrong with credentials, and with the programs that keep them."""
+"""Problem descriptions for credentials and credentials helpers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the clients refuse, warn of or rewrite in a lock file. The codes are the summaries of the diagnostics."""
+"""Problem descriptions for lock file syntax and structure."""
 
 from __future__ import annotations
 

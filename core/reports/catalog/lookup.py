@@ -1,7 +1,4 @@
-"""What the stable codes of reports mean, for people: a name, what each is about, what to do, how much it weighs.
-
-The tables stand in `core/reports/meaning_tables`, by subject; every code is in one of them.
-"""
+"""Look up the title, description, action and severity of a problem code."""
 
 from __future__ import annotations
 
@@ -43,12 +40,11 @@ SUBJECTS: Final[Mapping[str, Mapping[ProblemCode, Meaning]]] = {
     "Metadata files of registries": REGISTRY_METADATA,
     "Repositories of an organisation": ORGANISATIONS,
 }
-"""The tables by their titles, in the order in which they are documented."""
+"""Descriptions by category, in documentation order. Every code appears once."""
 _ALL: Final[Mapping[ProblemCode, Meaning]] = {
-    code: meaning for table in SUBJECTS.values() for code, meaning in table.items()
+    code: description for table in SUBJECTS.values() for code, description in table.items()
 }
 
 
 def meaning_of(code: ProblemCode) -> Meaning:
-    """The meaning of a code; every code has one."""
     return _ALL[code]

@@ -1,4 +1,4 @@
-"""What is odd about network mirrors and folders."""
+"""Problem descriptions for network and filesystem mirrors."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ MIRRORS: Final[Mapping[ProblemCode, Meaning]] = {
         "A web page came where JSON was asked for.",
         "Look whether the URL is right; a proxy or a log-in page may answer in its place.",
     ),
-    # Folders
+    # Filesystem mirrors
     ProblemCode.TWIN_FOLDERS: Meaning(
         "twin folders",
         "Several folders stand for one provider: their names differ only in case or Unicode form.",

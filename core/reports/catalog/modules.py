@@ -1,4 +1,4 @@
-"""What is odd about the modules that a configuration calls."""
+"""Problem descriptions for modules and the module lock."""
 
 from __future__ import annotations
 

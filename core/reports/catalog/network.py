@@ -1,4 +1,4 @@
-"""Why a source could not be asked, or what it answered could not be used."""
+"""Problem descriptions for failed requests and invalid responses."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ NETWORK: Final[Mapping[ProblemCode, Meaning]] = {
         "The request could not be sent.",
         "Check the address and the settings for the host.",
     ),
-    # Answers
+    # Responses
     ProblemCode.HTTP_STATUS: Meaning(
         "HTTP error",
         "The server answered with a status that says that it could not or would not answer.",
@@ -151,7 +151,7 @@ NETWORK: Final[Mapping[ProblemCode, Meaning]] = {
         "The source could not be asked, for the reason that the message gives.",
         "Follow the hint, and check again.",
     ),
-    # Limits of this program
+    # Resource limits
     ProblemCode.TOO_LARGE: Meaning(
         "answer over the limit",
         "What came is larger than the limit, or nested deeper, and was not read.",

@@ -1,4 +1,4 @@
-"""What is odd about OCI registries."""
+"""Problem descriptions for OCI registries."""
 
 from __future__ import annotations
 

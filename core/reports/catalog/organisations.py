@@ -1,4 +1,4 @@
-"""What can be wrong with a repository that is looked at beside many others."""
+"""Problem descriptions for audits of multiple repositories."""
 
 from __future__ import annotations
 

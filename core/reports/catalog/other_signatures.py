@@ -1,4 +1,4 @@
-"""What is wrong with a signature of another scheme than GPG. Where no rule names a signer, each is a note."""
+"""Problem descriptions for non-GPG signatures."""
 
 from __future__ import annotations
 

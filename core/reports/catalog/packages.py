@@ -1,4 +1,4 @@
-"""What is odd about the bytes of packages."""
+"""Problem descriptions for package downloads, directories and container images."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 PACKAGES: Final[Mapping[ProblemCode, Meaning]] = {
-    # Packages that could not be had
+    # Downloaded packages
     ProblemCode.NO_EXECUTABLE: Meaning(
         "no program",
         "The package has no executable file of the provider's name, so that no client can start it.",
@@ -48,7 +48,7 @@ PACKAGES: Final[Mapping[ProblemCode, Meaning]] = {
         "The source's answer names no URL for what has to be fetched.",
         "Ask who runs the source to correct its answer.",
     ),
-    # Packages in folders
+    # Local packages
     ProblemCode.PACKAGE_BROKEN_LINK: Meaning(
         "broken link in a folder",
         "The package holds a link that leads nowhere.",

@@ -1,4 +1,4 @@
-"""What the policy, the approvals and the lock file on disk have to do with it."""
+"""Problem descriptions for policies, approvals and lock file access."""
 
 from __future__ import annotations
 
@@ -88,7 +88,7 @@ STANDARDS: Final[Mapping[ProblemCode, Meaning]] = {
         " open.",
         "Repair them in a change of its own.",
     ),
-    # What a change proposes
+    # Proposed changes
     ProblemCode.POLICY_PROPOSED: Meaning(
         "policy proposed",
         "The change modifies the policy. This code supersedes policy-changed, which is no longer reported.",

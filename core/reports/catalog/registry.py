@@ -1,4 +1,4 @@
-"""What is odd about the answers of an origin registry, and about its lists of checksums."""
+"""Problem descriptions for origin registry responses and SHA256SUMS files."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 REGISTRY: Final[Mapping[ProblemCode, Meaning]] = {
-    # The registry's answers
+    # Registry responses
     ProblemCode.ANSWER_FOR_OTHER_RELEASE: Meaning(
         "answer for another release",
         "Asked for one release, the registry answers with a file of another one.",
@@ -137,7 +137,7 @@ REGISTRY: Final[Mapping[ProblemCode, Meaning]] = {
         "A host block in the CLI configuration names a service that cannot be used.",
         "Correct the block, or remove it so that the host itself is asked.",
     ),
-    # Lists of checksums
+    # SHA256SUMS files
     ProblemCode.SUMS_CONFLICT: Meaning(
         "two hashes for one file",
         "The list of checksums gives a file more than one hash, so that none of them counts.",

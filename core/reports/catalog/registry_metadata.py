@@ -1,4 +1,4 @@
-"""What is odd about the metadata files of a registry."""
+"""Problem descriptions for registry metadata audits."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is wrong with a signature of an origin registry."""
+"""Problem descriptions for GPG signatures from origin registries."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Verdicts, and what changed against the base."""
+"""Problem descriptions for verdicts, changes since the base, and source comparisons."""
 
 from __future__ import annotations
 
@@ -122,7 +122,7 @@ JUDGEMENT: Final[Mapping[ProblemCode, Meaning]] = {
         "Look whether the change of the configuration is meant.",
         severity=Severity.NOTE,
     ),
-    # Entries and lock files that went
+    # Removed entries and lock files
     ProblemCode.PROVIDER_REMOVED: Meaning(
         "provider removed",
         "The earlier state locks a provider that the lock file does not hold any more.",
@@ -191,7 +191,7 @@ JUDGEMENT: Final[Mapping[ProblemCode, Meaning]] = {
         "Make the entry anew, or go back.",
         severity=Severity.ERROR,
     ),
-    # What is known across sources
+    # Source comparisons
     ProblemCode.OTHER_BYTES: Meaning(
         "other bytes",
         "A mirror gives out another package than the origin registry under the same version and platform.",

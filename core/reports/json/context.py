@@ -1,4 +1,4 @@
-"""What a lock file was held against, in the JSON reports: its base, its changes, policies and approvals."""
+"""JSON models for the base revision, changes, policies and approvals."""
 
 from __future__ import annotations
 
@@ -21,23 +21,22 @@ from lockwarden.core.values.signature_schemes import EvidenceState, SignatureSch
 
 
 class LoudestJson(Struct, frozen=True, kw_only=True):
-    """What a reader should see first: the loudest error, else a change that warns."""
+    """The most severe error, or else a change with a warning."""
 
     code: str
-    """Of a problem, or a verdict."""
+    """A problem code or verdict."""
     severity: Annotated[Severity, Meta(extra_json_schema={"enum": ["error", "warning"]})]
     name: str
-    """The code in a few words."""
+    """A short title for display. The wording may change."""
     path: str
-    """Which lock file, or which file of a configuration."""
+    """The lock file or configuration file."""
     address: str | None
-    """Null when it is about the lock file itself, or about a module."""
+    """Null if the finding is about the whole lock file or a module."""
     version: str | None
     message: str
 
     @classmethod
     def of(cls, told: LocatedFinding | LocatedModuleFinding | None) -> Self | None:
-        """None when nothing is loud."""
         if told is None:
             return None
         provider = told.provider if isinstance(told, LocatedFinding) else None
@@ -53,25 +52,23 @@ class LoudestJson(Struct, frozen=True, kw_only=True):
 
 
 class BaseSideJson(Struct, frozen=True, kw_only=True):
-    """One revision that the lock file is held against."""
+    """A revision that the lock file is compared with."""
 
     name: str
-    """The revision as it was written, or the label of the side."""
+    """The revision as given, or the label of a merge side."""
     ref: str
-    """The revision in full, such as refs/remotes/origin/main; empty where an ID names it, and for a side of a merge
-    without a name."""
+    """The full ref, such as refs/remotes/origin/main. Empty for a commit ID or an unnamed merge side."""
     commit: str
     """The full commit ID."""
     present: bool
-    """Whether the lock file was there, readable or not."""
+    """Whether the lock file exists at this revision, even if it is unreadable."""
     unreadable: str
-    """Why the lock file that was there could not be read, so that nothing is compared with it; else empty."""
+    """Why the lock file could not be read and compared, or an empty string."""
     renamed_from: str
-    """The path that the lock file had there, when it was another one; else empty."""
+    """The lock file's path at this revision. Empty if it was not renamed."""
 
     @classmethod
     def of(cls, side: BaseSide) -> Self:
-        """Which it is; what it locks is told as changes."""
         return cls(
             name=side.name,
             ref=side.ref,
@@ -83,7 +80,7 @@ class BaseSideJson(Struct, frozen=True, kw_only=True):
 
 
 class RemovedJson(Struct, frozen=True, kw_only=True):
-    """An entry that is gone."""
+    """A removed provider entry."""
 
     address: str
     version: str
@@ -91,16 +88,15 @@ class RemovedJson(Struct, frozen=True, kw_only=True):
 
 
 class BaseJson(Struct, frozen=True, kw_only=True):
-    """The earlier state that the lock file is held against."""
+    """The base that the lock file is compared with."""
 
     sides: list[BaseSideJson]
-    """One, or the two of a merge in progress."""
+    """One revision, or both sides of a merge in progress."""
     removed: list[RemovedJson]
-    """Entries that every side has and the lock file has not."""
+    """Entries that exist on every side but not in the lock file."""
 
     @classmethod
     def of(cls, review: Review) -> Self | None:
-        """None when there is no such state."""
         sides = review.standards.sides
         if not sides:
             return None
@@ -116,25 +112,24 @@ class BaseJson(Struct, frozen=True, kw_only=True):
 
 
 class ApprovalsSignatureJson(Struct, frozen=True, kw_only=True):
-    """What came of the signature beside a file of approvals."""
+    """The result of verifying an approvals file's signature."""
 
     scheme: SignatureScheme | None
-    """Null where nobody can tell."""
+    """Null if unknown."""
     signer: str
-    """The key's fingerprint, or the whole key; empty where nobody can tell."""
+    """The key's fingerprint or the full key. Empty if unknown."""
     owner: str
-    """Whose key it is, by the policy or its list of allowed signers; may be empty."""
+    """The key's owner according to the policy or allowed signers file. May be empty."""
     state: EvidenceState
     detail: str
-    """The reason behind a state other than good, or why the file is an older one or may be one; else empty."""
+    """Why the signature is not good, or why the file may be a replay. Otherwise empty."""
     serial: int
-    """Of the file; 0 where it has none."""
+    """The file's serial number, or 0 if it has none."""
     counts: bool
-    """It is good, by a key that every policy which counts names, and the file is known to be no older one."""
+    """Whether the signature is good, every applicable policy lists its key, and the file is not a replay."""
 
     @classmethod
     def of(cls, verdict: DocumentVerdict | None) -> Self | None:
-        """None without a signature."""
         if verdict is None:
             return None
         return cls(
@@ -149,24 +144,22 @@ class ApprovalsSignatureJson(Struct, frozen=True, kw_only=True):
 
 
 class StandardFileJson(Struct, frozen=True, kw_only=True):
-    """A policy or a file of recorded approvals, as it was read."""
+    """A policy or approvals file that was read."""
 
     path: str
     revision: str
-    """The full ID of the commit; “working tree” for a file on disk, “outside” for one that the operator named and that
-    no change of the repository reaches."""
+    """The full commit ID, "working tree", or "outside" for a user-supplied file outside the repository."""
     name: str
-    """What that commit is called; empty for a file on disk."""
+    """The revision's name. Empty for a file on disk."""
     digest: Annotated[str, Meta(pattern="^[0-9a-f]{64}$")]
-    """SHA-256 of its bytes."""
+    """SHA-256 of the file."""
     proposed: bool
-    """The change brings it, and it counts for nothing."""
+    """Whether the file is only proposed by the change and was not applied."""
     signature: ApprovalsSignatureJson | None
-    """Of approvals: what came of the signature beside them. Null without one, and for a policy."""
+    """Null for a policy and for unsigned approvals."""
 
     @classmethod
     def of(cls, file: StandardFile) -> Self:
-        """By what it can be found and compared."""
         return cls(
             path=file.path,
             revision=where_read(file),
@@ -178,17 +171,15 @@ class StandardFileJson(Struct, frozen=True, kw_only=True):
 
 
 class StandardsJson(Struct, frozen=True, kw_only=True):
-    """What the lock file was held against. With a base, the base's files count, and what the change brings is
-    proposed."""
+    """The policies and approvals for a lock file. With a base, its files apply and changed ones are proposed."""
 
     policies: list[StandardFileJson]
-    """Every policy that counts, then what the change proposes. Empty when there is none."""
+    """The applied policies, followed by proposed ones."""
     approvals: list[StandardFileJson]
-    """The same of files of recorded approvals."""
+    """The applied approvals files, followed by proposed ones."""
 
     @classmethod
     def of(cls, standards: Standards) -> Self:
-        """The files of one lock file's standards."""
         return cls(
             policies=[StandardFileJson.of(file) for file in standards.policy_files],
             approvals=[StandardFileJson.of(file) for file in standards.approval_files],
@@ -196,36 +187,34 @@ class StandardsJson(Struct, frozen=True, kw_only=True):
 
 
 class ChangeJson(Struct, frozen=True, kw_only=True):
-    """One thing that the change of an entry against the base does. It is among the problems, too."""
+    """A change to a provider entry since the base. Also listed in `problems`."""
 
     kind: ChangeKind
     severity: Severity
     message: str
     hint: str
-    """What to do about it; may be empty."""
+    """The suggested action. May be empty."""
 
     @classmethod
     def of(cls, change: Change) -> Self:
-        """One change of one provider."""
         return cls(kind=change.kind, severity=change.severity, message=change.message, hint=change.hint)
 
 
 class RecordSignatureJson(Struct, frozen=True, kw_only=True):
-    """The signature that a record stands under, good and by a key that every policy which counts names."""
+    """A good signature over an approval, by a key that every applicable policy lists."""
 
     scheme: SignatureScheme
     signer: str
-    """The key's fingerprint, or the whole key."""
+    """The key's fingerprint or the full key."""
     owner: str
-    """Whose key it is, by the policy or its list of allowed signers; may be empty."""
+    """The key's owner according to the policy or allowed signers file. May be empty."""
     serial: int
-    """Of the file that was signed."""
+    """The serial number of the signed file."""
     rules: list[str]
-    """What names the key: places in policies, or in a list of allowed signers."""
+    """The locations in policies or allowed signers files that list the key."""
 
     @classmethod
     def of(cls, signature: ApprovalSignature | None) -> Self | None:
-        """None where none counts."""
         if signature is None:
             return None
         return cls(
@@ -238,24 +227,23 @@ class RecordSignatureJson(Struct, frozen=True, kw_only=True):
 
 
 class ApprovalJson(Struct, frozen=True, kw_only=True):
-    """The record that accepts the hash today. It never accepts a disowned hash."""
+    """The current approval for a hash. Approvals never apply to disowned hashes."""
 
     by: str
-    """A claim of whoever wrote the record."""
+    """The approver, as claimed by the record's author."""
     at: Time
     until: str
-    """The last day on which it holds; a year after it was made where the record names none."""
+    """The last valid day. Defaults to one year after the approval."""
     reason: str
     record: str
     """File and line."""
     platform: str | None
-    """Of which the record says that its hashes are; null where it does not say."""
+    """The platform stated in the approval, if any."""
     signature: RecordSignatureJson | None
-    """Null where none counts; then only the file's author says who accepts."""
+    """Null if there is no accepted signature, in which case `by` is unverified."""
 
     @classmethod
     def of(cls, approval: Approval) -> Self:
-        """Who says so, until when and why."""
         return cls(
             by=approval.by,
             at=time_json(approval.at),

@@ -1,4 +1,4 @@
-"""The whole reasoning about one provider as JSON, `lockwarden.explanation/1`."""
+"""The JSON explanation of one provider's verdicts, `lockwarden.explanation/1`."""
 
 from __future__ import annotations
 
@@ -14,33 +14,33 @@ from lockwarden.core.values.addresses import ProviderAddress
 
 
 class ExplainedFileJson(Struct, frozen=True, kw_only=True):
-    """The reasoning in one lock file that has the provider."""
+    """The explanation for one lock file."""
 
     path: str
     lines: list[str]
-    """For people to read: an indented line belongs to the one above it, and an empty one begins a new part. Their words
-    may change."""
+    """Text for display, whose wording may change. Indentation shows nesting, and empty lines separate sections."""
 
 
 class ExplanationJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden check --explain ADDRESS --format json` writes. Members may be added; none is removed or changes
-    its meaning within version 1."""
+    """Output of `lockwarden check --explain ADDRESS --format json`.
+
+    Version 1 may gain fields, but existing fields are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.explanation/1"] = "lockwarden.explanation/1"
     tool: ToolJson
     address: str
     """HOSTNAME/NAMESPACE/TYPE."""
     exit_code: ExitCode
-    """That of the whole run, whatever the other providers add to it: 0 nothing to object to, 1 findings, 2 a lock file
-    cannot be read, 3 something could not be verified and nothing worse was found."""
+    """For the whole run: 0 passed, 1 findings, 2 unreadable lock file, 3 verification incomplete."""
     lock_files: list[ExplainedFileJson]
-    """Those that have the provider, in the order in which they were given."""
+    """The lock files that contain the provider, in argument order."""
 
 
 def json_explanation(
     told: Mapping[str, Sequence[str]], address: ProviderAddress, exit_code: ExitCode, *, version: str
 ) -> str:
-    """The lines of `explain`, by lock file, as one JSON object. It is plain ASCII."""
+    """Render the explanation as ASCII-only JSON."""
     document = ExplanationJson(
         tool=ToolJson(version=version),
         address=str(address),

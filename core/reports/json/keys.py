@@ -1,4 +1,4 @@
-"""Signing keys as JSON: those of a provider in the report, and those of a run, `lockwarden.keys/1`."""
+"""JSON models for signing keys, used in the check report and in `lockwarden.keys/1`."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ from lockwarden.core.values.signing_keys import KeyState, SignatureState
 
 
 class KeyJson(Struct, frozen=True, kw_only=True):
-    """A signing key that a source offered. User IDs are claims of whoever made the key."""
+    """A signing key published by a source. Its user IDs are unverified."""
 
     fingerprint: HexDigits
-    """Of the primary key."""
+    """The primary key's fingerprint."""
     key_id: HexDigits
     """The last 16 digits of the fingerprint."""
     user_ids: list[str]
@@ -32,17 +32,15 @@ class KeyJson(Struct, frozen=True, kw_only=True):
     created: Time | None
     expires: Time | None
     state: KeyState
-    """Whether it could sign something today."""
+    """The key's current validity."""
     trusted: str | bool | None
-    """The rule of the policy that names the key for the provider; false when the policy names other keys for it; null
-    when it names none."""
+    """The policy rule that pins this key. False if the policy pins only other keys, and null if it pins none."""
     signing_subkeys: list[HexDigits]
     signed_hashes: list[str]
-    """Every hash that a signature of this key covers and that counts."""
+    """The hashes covered by an accepted signature from this key."""
 
     @classmethod
     def of(cls, use: KeyUse, trusted: Trust) -> KeyJson:
-        """The key, and what the policy says of it."""
         key = use.key
         return KeyJson(
             fingerprint=key.fingerprint,
@@ -59,7 +57,7 @@ class KeyJson(Struct, frozen=True, kw_only=True):
 
 
 class SigningJson(Struct, frozen=True, kw_only=True):
-    """One document that a key was offered for, and what came of it."""
+    """The result of checking one document's signature with a key."""
 
     address: str
     version: str
@@ -71,12 +69,11 @@ class SigningJson(Struct, frozen=True, kw_only=True):
     signed_at: Time | None
     valid_when_signed: bool
     detail: str
-    """The reason behind the state, such as why a key was revoked; may be empty."""
+    """Details of the state, such as a revocation reason. May be empty."""
     signed_hashes: list[str]
 
     @classmethod
     def of(cls, signing: SignedByKey) -> Self:
-        """One document of one source."""
         return cls(
             address=str(signing.address),
             version=str(signing.version),
@@ -92,32 +89,30 @@ class SigningJson(Struct, frozen=True, kw_only=True):
 
 
 class OfferedKeyJson(KeyJson, frozen=True, kw_only=True):
-    """A signing key that a source offered. User IDs are claims of whoever made the key."""
+    """A signing key published by a source. Its user IDs are unverified."""
 
     signings: list[SigningJson]
 
     @classmethod
     def of(cls, use: KeyUse, trusted: Trust) -> OfferedKeyJson:
-        """The key with all that it was offered for."""
         key = KeyJson.of(use, trusted)
         return OfferedKeyJson(**asdict(key), signings=[SigningJson.of(signing) for signing in use.signings])
 
 
 class UnknownIssuerJson(Struct, frozen=True, kw_only=True):
-    """One document whose maker is among none of the keys that were offered for it."""
+    """A document signed by a key that its source does not publish."""
 
     address: str
     version: str
     source: str
     document: str
     issuers: list[HexDigits]
-    """Fingerprints, or 16-digit IDs where the signature has no more, that it names as its makers."""
+    """The issuer fingerprints in the signature, or 16-digit key IDs if it has no fingerprints."""
     offered: list[HexDigits]
-    """Fingerprints of the keys that the source offered."""
+    """Fingerprints of the keys that the source publishes."""
 
     @classmethod
     def of(cls, unknown_issuer: UnknownIssuer) -> Self:
-        """One document of one source."""
         return cls(
             address=str(unknown_issuer.address),
             version=str(unknown_issuer.version),
@@ -129,16 +124,15 @@ class UnknownIssuerJson(Struct, frozen=True, kw_only=True):
 
 
 class KeysLockFileJson(Struct, frozen=True, kw_only=True):
-    """One lock file."""
+    """A lock file with its policies and file-level problems."""
 
     path: str
     standards: StandardsJson | None
-    """Null when it cannot be read."""
+    """Null if the lock file cannot be read."""
     problems: list[ProblemJson]
 
     @classmethod
     def of(cls, result: FileResult) -> Self:
-        """What its keys were held against. The problems are those of the file as it lies on disk."""
         return cls(
             path=result.path,
             standards=None if result.review is None else StandardsJson.of(result.review.standards),
@@ -147,20 +141,21 @@ class KeysLockFileJson(Struct, frozen=True, kw_only=True):
 
 
 class KeysJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden keys --format json` writes. Members may be added; none is removed or changes its meaning within
-    version 1."""
+    """Output of `lockwarden keys --format json`.
+
+    Version 1 may gain fields, but existing fields are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.keys/1"] = "lockwarden.keys/1"
     exit_code: ExitCode
-    """0 nothing to object to, 1 a client would refuse a signature, 2 a lock file cannot be read, 3 a source did not
-    answer, or the configuration has none for a provider."""
+    """0 passed, 1 `init` would reject a signature, 2 unreadable lock file, 3 source unavailable or not configured."""
     sources: list[SourceJson]
     lock_files: list[KeysLockFileJson]
     keys: list[OfferedKeyJson]
     unknown_issuers: list[UnknownIssuerJson]
-    """Documents whose maker is among none of the keys that were offered for them."""
+    """Documents signed by keys that their source does not publish."""
     other_signatures: list[FoundSignatureJson]
-    """Signatures of other schemes than GPG, whatever they are worth."""
+    """Non-GPG signatures, including invalid and untrusted ones."""
 
 
 def json_keys(
@@ -169,13 +164,13 @@ def json_keys(
     exit_code: ExitCode,
     unknown: Iterable[UnknownIssuer] = (),
 ) -> str:
-    """The signing keys of a run as one JSON object, with what each was offered for."""
+    """Render a run's signing keys and their signatures as JSON."""
     document = KeysJson(
         exit_code=exit_code,
         sources=[SourceJson.of(source) for source in result.sources],
         lock_files=[KeysLockFileJson.of(file) for file in result.files],
         keys=[OfferedKeyJson.of(use, trust_in_run(result.reviews, use)) for use in uses],
         unknown_issuers=[UnknownIssuerJson.of(issuer) for issuer in unknown],
-        other_signatures=[FoundSignatureJson.of_signing(each) for each in signings_in_run(result.reviews)],
+        other_signatures=[FoundSignatureJson.of_signing(signing) for signing in signings_in_run(result.reviews)],
     )
     return json_text(document)

@@ -1,4 +1,4 @@
-"""Observations in the JSON report: one thing seen about one hash, with its evidence."""
+"""JSON models for observations, the individual pieces of evidence about a hash."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class SignedByJson(Struct, frozen=True, kw_only=True, tag_field="kind", tag=Obse
     file_name: str
     fingerprint: HexDigits
     signing_fingerprint: HexDigits
-    """Of the key or subkey that made the signature."""
+    """The fingerprint of the key or subkey that made the signature."""
     state: SignatureState
     valid_when_signed: bool
     signed_at: Time | None
@@ -55,7 +55,6 @@ class SignedByJson(Struct, frozen=True, kw_only=True, tag_field="kind", tag=Obse
 
     @classmethod
     def of(cls, seen: SignedBy) -> Self:
-        """One hash under a signature."""
         return cls(
             source=seen.source,
             scheme="gpg",
@@ -89,7 +88,6 @@ class ReportedByRegistryJson(
 
     @classmethod
     def of(cls, seen: ReportedByRegistry) -> Self:
-        """One line of the registry's answer."""
         return cls(
             source=seen.source,
             document=DocumentJson.of(seen.document),
@@ -103,7 +101,7 @@ class ReportedByRegistryJson(
 
 
 class _OnMirrorsListJson(Struct, frozen=True, kw_only=True):
-    """One hash of a mirror's list."""
+    """A hash listed by a mirror."""
 
     source: SourceId
     document: DocumentJson
@@ -113,7 +111,6 @@ class _OnMirrorsListJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, seen: ReportedByTrustedMirror | ListedByMirror) -> Self:
-        """One hash of the mirror's list."""
         return cls(
             source=seen.source,
             document=DocumentJson.of(seen.document),
@@ -126,33 +123,32 @@ class _OnMirrorsListJson(Struct, frozen=True, kw_only=True):
 class ReportedByTrustedMirrorJson(
     _OnMirrorsListJson, frozen=True, tag_field="kind", tag=ObservationKind.REPORTED_BY_TRUSTED_MIRROR.value
 ):
-    """A trusted mirror lists the hash, and some hash of its list matched a package."""
+    """A trusted mirror lists the hash, and at least one hash in its list matched a package."""
 
 
 class ListedByMirrorJson(_OnMirrorsListJson, frozen=True, tag_field="kind", tag=ObservationKind.LISTED_BY_MIRROR.value):
-    """A mirror claims the hash, which proves nothing."""
+    """A mirror lists the hash. This does not confirm it."""
 
 
 class ComputedLocallyJson(
     Struct, frozen=True, kw_only=True, tag_field="kind", tag=ObservationKind.COMPUTED_LOCALLY.value
 ):
-    """The hash was computed here from a package."""
+    """The hash was computed locally from a package."""
 
     source: SourceId
     basis: Basis
     location: str
     package_zh: str | None
     computed_on: str | None
-    """When it was computed from bytes with this digest; null where the source's bytes were hashed for this audit."""
+    """When the cached hash was computed. Null if the package was hashed during this audit."""
     platform: OsArch | None
     vouches: Vouches
     refused: Refused
     recorded: bool | UnsetType = UNSET
-    """True where the maker of an evidence bundle computed it, and not this run; otherwise absent."""
+    """True if the hash was computed by the creator of an evidence bundle. Otherwise absent."""
 
     @classmethod
     def of(cls, seen: ComputedLocally) -> Self:
-        """One hash of a package."""
         return cls(
             source=seen.source,
             basis=seen.basis,
@@ -178,7 +174,6 @@ ObservationJson = Annotated[
 
 
 def observation_json(seen: Observation) -> ObservationJson:
-    """One observation with its evidence."""
     match seen:
         case SignedBy():
             return SignedByJson.of(seen)

@@ -1,4 +1,4 @@
-"""One provider of the JSON report, with its hashes: everything that the screens show of it."""
+"""JSON models for a provider, its hashes and its platform coverage."""
 
 from __future__ import annotations
 
@@ -39,20 +39,19 @@ class CoverageJson(Struct, frozen=True, kw_only=True):
     platform: str
     source: SourceId
     outcome: CoverageOutcome
-    """How `init` ends, with or without -lockfile=readonly; only what was looked at is accepted."""
+    """The result of `init`, with or without -lockfile=readonly. Only inspected packages are reported as accepted."""
     runtime: Installed | None
-    """What `plan` and the like say of the package while the lock file stays as it is."""
+    """Whether commands such as `plan` accept the package if the lock file is not updated."""
     expected: Installed | None
-    """For a package that was not looked at: the outcome if it is what the source promises."""
+    """The outcome for an uninspected package, assuming that it matches the source's metadata."""
     completing_h1: str | None
-    """The h1 that an `init` which may write adds to the entry, so that runs succeed afterwards."""
+    """The h1 that `init` adds to a writable lock file so that later commands succeed."""
     reason: str
     remedy: str
-    """Empty where there is nothing to do."""
+    """The suggested action. May be empty."""
 
     @classmethod
     def of(cls, coverage: Coverage) -> Self:
-        """One platform and one source."""
         return cls(
             platform=str(coverage.platform),
             source=coverage.source,
@@ -66,21 +65,20 @@ class CoverageJson(Struct, frozen=True, kw_only=True):
 
 
 class ChainJson(Struct, frozen=True, kw_only=True):
-    """What a first `init` on a platform meets that goes through the installation methods in their order."""
+    """The result of a first `init` on a platform, trying the installation methods in order."""
 
     platform: str
     source: str | None
-    """The id of the method that decides; null where none does."""
+    """The ID of the method that determines the outcome, if any."""
     standing: Installability
     outcome: str
-    """The outcome in words."""
+    """The outcome as text."""
     reason: str
     remedy: str
-    """Empty where there is nothing to do."""
+    """The suggested action. May be empty."""
 
     @classmethod
     def of(cls, verdict: ChainVerdict) -> Self:
-        """One platform with all configured methods."""
         return cls(
             platform=str(verdict.platform),
             source=verdict.source or None,
@@ -92,26 +90,26 @@ class ChainJson(Struct, frozen=True, kw_only=True):
 
 
 class HashJson(Struct, frozen=True, kw_only=True):
-    """One hash that is locked or was seen, and what is known of it."""
+    """A locked or observed hash and its evidence."""
 
     hash: str
     """SCHEME:VALUE."""
     locked: bool
     line: int | None
-    """Line in the lock file, from 1; null when it is not locked."""
+    """The line in the lock file, counting from 1. Null if the hash is not locked."""
     verdict: Verdict
     decision: Decision
     moved: Moved | None
-    """How it moved against the base; null when it did not, or when there is no base."""
+    """The change since the base. Null if there is no change or no base."""
     approval: ApprovalJson | None
-    """Null when there is none."""
+    """Null if the hash has no approval."""
     reasons: list[str]
-    """The sentences that led to the verdict, the deciding ones first."""
+    """The reasons for the verdict, decisive ones first."""
     platforms: list[str]
     signed_by_gpg_key_ids: list[HexDigits]
     signed_by_fingerprints: list[HexDigits]
     signed_by: list[SignerJson]
-    """Everybody whose signature counts, by whatever scheme; GPG's primary keys by their fingerprints."""
+    """All accepted signers, of any scheme. GPG signers are identified by primary key fingerprint."""
     reported_by_registry: bool
     reported_by_trusted_mirror: bool
     verified_locally: bool
@@ -119,7 +117,6 @@ class HashJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, review: Review, provider: ProviderReview, row: HashRow) -> Self:
-        """One row of a provider's review."""
         disposition = row.disposition
         return cls(
             hash=row.hash.text,
@@ -134,7 +131,10 @@ class HashJson(Struct, frozen=True, kw_only=True):
             signed_by_gpg_key_ids=sorted(disposition.signed_by_gpg_key_ids),
             signed_by_fingerprints=sorted(disposition.signed_by_fingerprints),
             signed_by=[
-                *(SignerJson(scheme=SignatureScheme.GPG, signer=x) for x in sorted(disposition.signed_by_fingerprints)),
+                *(
+                    SignerJson(scheme=SignatureScheme.GPG, signer=fingerprint)
+                    for fingerprint in sorted(disposition.signed_by_fingerprints)
+                ),
                 *map(SignerJson.of, sorted(disposition.signed_otherwise_by)),
             ],
             reported_by_registry=disposition.reported_by_registry,
@@ -145,7 +145,7 @@ class HashJson(Struct, frozen=True, kw_only=True):
 
 
 class OmittedJson(Struct, frozen=True, kw_only=True):
-    """How many of a member are left out for want of room, by its name."""
+    """The number of items omitted from each field because of the size limit."""
 
     changes: int | UnsetType = UNSET
     problems: int | UnsetType = UNSET
@@ -158,49 +158,48 @@ class OmittedJson(Struct, frozen=True, kw_only=True):
 
 
 class ProviderJson(Struct, frozen=True, kw_only=True):
-    """One provider of the lock file."""
+    """A provider entry in the lock file."""
 
     address: str
     """HOSTNAME/NAMESPACE/TYPE."""
     version: str
     constraints: str
     line: int
-    """Where its block begins, from 1."""
+    """The first line of the block, counting from 1."""
     summary: Summary | None
-    """The word that OpenTofu would print; null before the audit has ended, and where no source answered."""
+    """The authentication result that OpenTofu would print. Null if the audit is unfinished or no source responded."""
     changes: list[ChangeJson]
-    """Against the base, the heaviest first; empty without a change or a base."""
+    """Changes since the base, most severe first."""
     alarmed: bool
-    """Whether a key signs that the policy does not name for the provider."""
+    """Whether the release is signed by a key other than those pinned in the policy."""
     keys: list[KeyJson]
     other_signatures: list[FoundSignatureJson]
-    """Signatures of other schemes than GPG, whatever they are worth."""
+    """Non-GPG signatures, including invalid and untrusted ones."""
     problems: list[ProblemJson]
     coverage: list[CoverageJson]
-    """One for each platform that was asked for or that some source names, and each source."""
+    """One item per source for each requested or listed platform."""
     chain: list[ChainJson]
-    """One for each platform that was asked for, where several installation methods of the CLI configuration serve the
-    provider; else empty."""
+    """One item per requested platform if several installation methods match the provider. Otherwise empty."""
     findings: list[FindingJson]
     hashes: list[HashJson]
     moved_from: str | UnsetType = UNSET
-    """The entry of the lock file that OpenTofu takes for this one as well; absent where it has a block of its own."""
+    """The lock file entry that OpenTofu migrates to this address. Absent if the provider has its own block."""
     omitted: OmittedJson | UnsetType = UNSET
-    """Absent when nothing is left out."""
+    """Absent if nothing was omitted."""
 
     @classmethod
     def of(cls, review: Review, provider: ProviderReview, room: Room) -> Self:
-        """What there is room for, in this order: what the answer depends on comes first."""
+        """Convert a provider within the size budget, giving priority to the fields that determine the result."""
         audit = provider.audit
-        answers = () if audit is None else audit.source_answers
+        results = () if audit is None else audit.source_answers
         changes = room.taken("changes", map(ChangeJson.of, provider.changes))
         problems = room.taken("problems", map(ProblemJson.of, provider.problems))
         hashes = _hashes(review, provider, room)
         keys = room.taken("keys", _keys(review, provider))
-        others = room.taken("other_signatures", _other_signatures(review, provider))
+        other_signatures = room.taken("other_signatures", _other_signatures(review, provider))
         coverage = room.taken("coverage", map(CoverageJson.of, _coverage(review, provider)))
         chain = room.taken("chain", map(ChainJson.of, _chain(review, provider)))
-        findings = room.taken("findings", map(FindingJson.of, answers))
+        findings = room.taken("findings", map(FindingJson.of, results))
         return cls(
             address=str(provider.address),
             version=str(provider.entry.version),
@@ -210,7 +209,7 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
             changes=changes,
             alarmed=provider.alarmed,
             keys=keys,
-            other_signatures=others,
+            other_signatures=other_signatures,
             problems=problems,
             coverage=coverage,
             chain=chain,
@@ -222,10 +221,10 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
 
 
 def _hashes(review: Review, provider: ProviderReview, room: Room) -> list[HashJson]:
-    """The hashes in their order; where there is not room for all, those first that count for the answer."""
-    order = sorted(range(len(provider.rows)), key=lambda place: _weight(provider.rows[place]))
-    told = room.taken("hashes", (HashJson.of(review, provider, provider.rows[place]) for place in order))
-    return [each for _, each in sorted(zip(order, told, strict=False), key=lambda pair: pair[0])]
+    """Convert hashes in their original order, omitting the least important ones if they do not fit."""
+    order = sorted(range(len(provider.rows)), key=lambda index: _weight(provider.rows[index]))
+    included = room.taken("hashes", (HashJson.of(review, provider, provider.rows[index]) for index in order))
+    return [item for _, item in sorted(zip(order, included, strict=False), key=lambda pair: pair[0])]
 
 
 def _weight(row: HashRow) -> tuple[bool, bool, bool]:
@@ -238,12 +237,12 @@ def _keys(review: Review, provider: ProviderReview) -> Iterator[KeyJson]:
 
 
 def _other_signatures(review: Review, provider: ProviderReview) -> Iterator[FoundSignatureJson]:
-    for each in () if provider.audit is None else signings_of(review.standards, provider.audit):
-        yield FoundSignatureJson.of_signing(each)
+    for signing in () if provider.audit is None else signings_of(review.standards, provider.audit):
+        yield FoundSignatureJson.of_signing(signing)
 
 
 def _coverage(review: Review, provider: ProviderReview) -> tuple[Coverage, ...]:
-    """Every platform that some source names, also where it was not looked at."""
+    """Compute coverage for every platform that a source lists, including uninspected ones."""
     if provider.audit is None:
         return ()
     platforms = named_platforms(provider.audit, review.platforms)

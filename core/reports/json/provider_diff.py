@@ -1,4 +1,4 @@
-"""Two packages of providers, member by member, as JSON, `lockwarden.package-diff/1`."""
+"""The JSON diff of two provider packages, `lockwarden.package-diff/1`."""
 
 from __future__ import annotations
 
@@ -16,39 +16,40 @@ from lockwarden.core.values.hashes import Hash
 
 
 class ComparedArchiveJson(Struct, frozen=True, kw_only=True):
-    """One of both packages."""
+    """One of the two compared packages."""
 
     name: str
-    """As it was named."""
+    """As given on the command line."""
     zh: str
     size: int
-    """Bytes of the archive."""
+    """The archive size in bytes."""
     h1: str | None
-    """The one that clients record; null where none can be claimed."""
+    """The h1 that `init` records. Null if it cannot be computed."""
 
     @classmethod
     def of(cls, name: str, zh: Hash, size: int, h1: Hash | None) -> Self:
-        """One package."""
         return cls(name=name, zh=zh.text, size=size, h1=hash_json(h1))
 
 
 class ProviderDiffJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden package-diff --format json` writes. Members may be added; none is removed or changes its meaning
-    within version 1."""
+    """Output of `lockwarden package-diff --format json`.
+
+    Version 1 may gain fields, but existing fields are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.package-diff/1"] = "lockwarden.package-diff/1"
     tool: ToolJson
     exit_code: ExitCode
-    """0 the same bytes, 1 not the same."""
+    """0 identical, 1 different."""
     relation: PackageRelation
     before: ComparedArchiveJson
     after: ComparedArchiveJson
     files: list[FileDiffJson]
-    """Those that differ."""
+    """The files that differ."""
     alike: int
-    """How many files are the same in both."""
+    """The number of identical files."""
     left_out: int
-    """How many more files differ than are listed."""
+    """The number of differing files omitted from `files`."""
 
 
 def json_provider_diff(
@@ -60,7 +61,6 @@ def json_provider_diff(
     *,
     version: str,
 ) -> str:
-    """Two packages as one JSON object."""
     return json_text(
         ProviderDiffJson(
             tool=ToolJson(version=version),

@@ -1,7 +1,6 @@
-"""The report as JSON, `lockwarden.report/1`, described by `docs/report.schema.json`.
+"""The JSON check report, `lockwarden.report/1`, described by `docs/report.schema.json`.
 
-It says everything that the screens show, with full values in a stable order, and derives nothing of its own. New
-members may be added to it; none changes its meaning.
+It contains everything the TUI shows, unabbreviated and in a stable order, and derives no results of its own.
 """
 
 from __future__ import annotations
@@ -30,23 +29,22 @@ from lockwarden.core.review.review import Review
 
 
 class LockFileJson(Struct, frozen=True, kw_only=True):
-    """One lock file. It has no providers when it cannot be read; the problems tell why."""
+    """The result for one lock file. If it is unreadable, `providers` is empty and `problems` gives the reason."""
 
     path: str
     answer: str
-    """Whether to commit, in words."""
+    """The review status."""
     loudest: LoudestJson | None
-    """Null when nothing is loud."""
+    """The most severe finding. Null if there is no error and no change with a warning."""
     base: BaseJson | None
-    """Null when there is none."""
+    """Null if there is no base."""
     standards: StandardsJson | None
-    """Null when the lock file cannot be read."""
+    """Null if the lock file cannot be read."""
     problems: list[ProblemJson]
     providers: list[ProviderJson]
 
     @classmethod
     def of(cls, result: FileResult, shares: Shares) -> Self:
-        """One file of the run, each provider with its share."""
         review = result.review
         problems: list[Problem | FileProblem] = [*result.problems, *(() if review is None else review.problems)]
         return cls(
@@ -61,11 +59,11 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
 
 
 class DriftFormJson(Struct, frozen=True, kw_only=True):
-    """One way in which a provider is locked, and by which files."""
+    """A version and hash set, and the files that lock it."""
 
     version: str
     kinds: list[DriftKind]
-    """In what it differs from what most files have."""
+    """How it differs from the most common variant."""
     hashes: list[str]
     lacking: list[str]
     """Hashes that other files lock for the same version."""
@@ -73,7 +71,6 @@ class DriftFormJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, drift: Drift, form: DriftForm) -> Self:
-        """One of several ways."""
         return cls(
             version=str(form.version),
             kinds=list(form.kinds),
@@ -84,24 +81,26 @@ class DriftFormJson(Struct, frozen=True, kw_only=True):
 
 
 class DriftJson(Struct, frozen=True, kw_only=True):
-    """A provider that the lock files lock in more than one way."""
+    """A provider that is locked differently in different files."""
 
     address: str
     kinds: list[DriftKind]
-    """In what the files differ, the loudest first: `zh` hashes of one version, or versions. What is ordinary: that some
-    have no `zh` hashes for a version (`no zh`), and `h1` hashes, where files are used on different platforms."""
+    """The kinds of difference, most severe first.
+
+    Different `zh` hashes or versions need attention. Missing `zh` hashes (`no zh`) and different `h1` hashes are normal
+    when files are used on different platforms.
+    """
     forms: list[DriftFormJson]
-    """The newest version first, and of one version what most files lock."""
+    """Sorted by newest version, then by number of files."""
 
     @classmethod
     def of(cls, drift: Drift) -> Self:
-        """One provider."""
-        forms = [DriftFormJson.of(drift, form) for form in drift.forms]
+        forms = [DriftFormJson.of(drift, variant) for variant in drift.forms]
         return cls(address=str(drift.address), kinds=list(drift.kinds), forms=forms)
 
 
 class RegistryPlaceJson(Struct, frozen=True, kw_only=True):
-    """A provider at one of the registries that it is locked under."""
+    """A provider's address at one registry, and the files that lock it."""
 
     address: str
     paths: list[str]
@@ -114,57 +113,55 @@ class BothRegistriesJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, both: BothRegistries) -> Self:
-        """One provider."""
         return cls(
             places=[RegistryPlaceJson(address=str(address), paths=list(paths)) for address, paths in both.places]
         )
 
 
 class LeftOutJson(Struct, frozen=True, kw_only=True):
-    """What a search through folders did not look at, or could not tell."""
+    """Something that the directory search skipped or could not determine."""
 
     count: int
-    """How many files or links; 0 where it is about none in particular."""
+    """The number of affected files or symlinks, or 0 if not applicable."""
     message: str
 
     @classmethod
     def of(cls, left_out: LeftOut) -> Self:
-        """One thing that was left out."""
         return cls(count=left_out.count, message=left_out.message)
 
 
 class ReportJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden check --format json` writes. Members may be added; none is removed or changes its meaning within
-    version 1."""
+    """Output of `lockwarden check --format json`.
+
+    Version 1 may gain fields, but existing fields are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.report/1"] = "lockwarden.report/1"
     answer: str
-    """Whether to commit, in words; of several files, that of the worst."""
+    """The worst review status of all lock files."""
     loudest: LoudestJson | None
-    """Null when nothing is loud."""
+    """The most severe finding. Null if there is no error and no change with a warning."""
     exit_code: ExitCode
-    """0 nothing to object to, 1 findings, 2 a lock file cannot be read, 3 something could not be verified and nothing
-    worse was found."""
+    """0 passed, 1 findings, 2 unreadable lock file, 3 verification incomplete with no other failure."""
     sources: list[SourceJson]
     configuration: ConfigurationJson | None
-    """Null where none was looked for."""
+    """The CLI configuration. Null if it was not searched for."""
     lock_files: list[LockFileJson]
     drift: list[DriftJson]
-    """Providers that the lock files lock in more than one way; it objects to nothing."""
+    """Providers that are locked differently in different files. Does not affect the exit code."""
     both_registries: list[BothRegistriesJson]
-    """Providers that the lock files lock under both default registries; it objects to nothing."""
+    """Providers that are locked under both default registries. Does not affect the exit code."""
     left_out: list[LeftOutJson]
-    """What a search through folders did not look at, or could not tell."""
+    """Items that the directory search skipped or could not determine."""
     tool: ToolJson
     evidence: EvidenceJson | UnsetType = UNSET
-    """The evidence bundle that answered in the sources' place; absent where they were asked."""
+    """The evidence bundle that was replayed. Absent if the sources were queried directly."""
     modules: ModuleCheckJson | UnsetType = UNSET
-    """The modules of the configurations; absent without --modules."""
+    """The module check. Absent without --modules."""
     rereleases: list[RereleaseJson] | UnsetType = UNSET
-    """Packages that earlier runs or backfills saw, of locked hashes that nothing vouches for now; absent without
-    --verbose, and where there are none."""
+    """Previously seen packages that match locked hashes no longer confirmed. Absent if empty or without --verbose."""
     omitted: int | UnsetType = UNSET
-    """How many things are left out because the report would be too large; absent when nothing is."""
+    """The number of items omitted because of the size limit. Absent if zero."""
 
 
 def json_report(
@@ -175,7 +172,7 @@ def json_report(
     rereleases: Sequence[Rerelease] = (),
     on_omitted: Callable[[int], None] | None = None,
 ) -> str:
-    """The whole report as one JSON object, indented, with a line feed at the end. It is plain ASCII.
+    """Render the report as indented ASCII-only JSON with a final newline.
 
     If it exceeds `limit` bytes, each provider gets an equal share, and hashes without findings are omitted first.
     """
@@ -192,12 +189,12 @@ def _render(
     )
     files = [LockFileJson.of(file, shares) for file in result.files]
     # The remaining items are 2 to 5 levels deep. Overestimate their size only if the report is too large anyway.
-    room = Room(shares.left, depth=5 if truncating else 2)
-    drift = room.taken("drift", map(DriftJson.of, result.drift))
-    both = room.taken("both_registries", map(BothRegistriesJson.of, result.both_registries))
-    modules = UNSET if result.modules is None else ModuleCheckJson.of(result.modules, room)
-    anew = room.taken("rereleases", map(RereleaseJson.of, rereleases))
-    omitted = shares.omitted + sum(room.omitted.values())
+    remaining = Room(shares.left, depth=5 if truncating else 2)
+    drift = remaining.taken("drift", map(DriftJson.of, result.drift))
+    both_registries = remaining.taken("both_registries", map(BothRegistriesJson.of, result.both_registries))
+    modules = UNSET if result.modules is None else ModuleCheckJson.of(result.modules, remaining)
+    included_rereleases = remaining.taken("rereleases", map(RereleaseJson.of, rereleases))
+    omitted = shares.omitted + sum(remaining.omitted.values())
     document = ReportJson(
         answer=answer_of_run(result),
         loudest=LoudestJson.of(loudest_of_all(result)),
@@ -206,21 +203,21 @@ def _render(
         configuration=ConfigurationJson.of(result.configuration),
         lock_files=files,
         drift=drift,
-        both_registries=both,
-        left_out=[LeftOutJson.of(each) for each in result.left_out],
+        both_registries=both_registries,
+        left_out=[LeftOutJson.of(skipped) for skipped in result.left_out],
         tool=ToolJson(version=version),
         evidence=UNSET if result.evidence is None else EvidenceJson.of(result.evidence),
         modules=modules,
-        rereleases=anew or UNSET,
+        rereleases=included_rereleases or UNSET,
         omitted=omitted or UNSET,
     )
     return json_text(document), omitted
 
 
 def _providers(review: Review, shares: Shares) -> list[ProviderJson]:
-    described = []
+    providers = []
     for provider in review.providers:
-        room = shares.give()
-        described.append(ProviderJson.of(review, provider, room))
-        shares.settle(room)
-    return described
+        budget = shares.give()
+        providers.append(ProviderJson.of(review, provider, budget))
+        shares.settle(budget)
+    return providers

@@ -1,4 +1,4 @@
-"""Packages of locked hashes that nothing vouches for any more, in the JSON of `lockwarden check --verbose`."""
+"""JSON models for re-released packages in `lockwarden check --verbose`."""
 
 from __future__ import annotations
 
@@ -13,28 +13,27 @@ from lockwarden.core.review.rereleases.model import PackageRelation, Rerelease, 
 
 
 class GivenOutJson(Struct, frozen=True, kw_only=True):
-    """A place that was seen to give the package out."""
+    """A location that previously served the package."""
 
     place: str
     last_on: str
-    """The day, as YYYY-MM-DD."""
+    """The date, as YYYY-MM-DD."""
 
 
 class SightingJson(Struct, frozen=True, kw_only=True):
-    """One time that a backfill asked for the package, as a journal says."""
+    """A download attempt recorded in a backfill journal."""
 
     place: str
     on: str
-    """The day, as YYYY-MM-DD."""
+    """The date, as YYYY-MM-DD."""
     came: Came
     instead: str | None
-    """The zh of what came in its place; null where that is not known."""
+    """The zh of the package that was served instead, if known."""
     of_this_version: bool
-    """Whether the registry's metadata had it for this version."""
+    """Whether the registry's metadata listed the package for this version."""
 
     @classmethod
     def of(cls, sighting: Sighting) -> Self:
-        """One sighting."""
         return cls(
             place=sighting.place,
             on=f"{sighting.on:%Y-%m-%d}",
@@ -45,41 +44,39 @@ class SightingJson(Struct, frozen=True, kw_only=True):
 
 
 class RereleaseJson(Struct, frozen=True, kw_only=True):
-    """One package that earlier runs or backfills saw, of which a locked hash is that nothing vouches for now."""
+    """A package seen by an earlier run or backfill that matches a locked hash no source confirms any more."""
 
     address: str
     version: str
     locked: list[str]
-    """The locked hashes that are its."""
+    """The locked hashes that match the old package."""
     old: str
-    """Its zh."""
+    """The old package's zh."""
     new: str | None
-    """The zh of the package of today that is most like it; null where none could be compared."""
+    """The zh of the most similar current package. Null if none could be compared."""
     platform: str | None
-    """That of the package of today."""
+    """The current package's platform."""
     relation: PackageRelation | None
     unknown: str | None
-    """Why nothing could be compared; null where it was."""
+    """Why the packages could not be compared. Otherwise null."""
     given_out: list[GivenOutJson]
     had_until: str | None
-    """The day on which the origin registry was first seen to have it, in its last state with it; null where it never
-    was."""
+    """The date when the origin registry's last listing with this package was first seen. Null if never seen."""
     gone_since: str | None
-    """The day on which the origin registry was first seen without it; null where it never was."""
+    """The date when the origin registry was first seen without the package, if ever."""
     sightings: list[SightingJson]
-    """What the journals say that were given, the earliest first."""
+    """Entries from the supplied journals, oldest first."""
     key: SameKey
-    """Whether the same keys sign today as when the origin registry had it."""
+    """Whether the old and current releases have the same signing keys."""
     files: list[FileDiffJson]
-    """Those that differ."""
+    """The files that differ."""
     alike: int
-    """How many files are the same in both."""
+    """The number of identical files."""
     left_out: int
-    """How many more files differ than are listed."""
+    """The number of differing files omitted from `files`."""
 
     @classmethod
     def of(cls, found: Rerelease) -> Self:
-        """One package."""
         diff = found.diff
         return cls(
             address=str(found.address),
@@ -90,10 +87,10 @@ class RereleaseJson(Struct, frozen=True, kw_only=True):
             platform=None if found.platform is None else str(found.platform),
             relation=found.relation,
             unknown=None if diff is not None else found.why_not,
-            given_out=[GivenOutJson(place=place, last_on=f"{on:%Y-%m-%d}") for place, on in found.given_out],
+            given_out=[GivenOutJson(place=location, last_on=f"{day:%Y-%m-%d}") for location, day in found.given_out],
             had_until=None if found.had_until is None else f"{found.had_until:%Y-%m-%d}",
             gone_since=None if found.gone_since is None else f"{found.gone_since:%Y-%m-%d}",
-            sightings=[SightingJson.of(each) for each in found.sightings],
+            sightings=[SightingJson.of(record) for record in found.sightings],
             key=found.same_key,
             files=[] if diff is None else [FileDiffJson.of(file) for file in diff.files],
             alike=0 if diff is None else diff.alike,

@@ -1,4 +1,4 @@
-"""Signatures beside GPG's in the JSON reports: who made them, over what, and what came of them."""
+"""JSON models for non-GPG signatures."""
 
 from __future__ import annotations
 
@@ -20,20 +20,19 @@ from lockwarden.core.values.signature_schemes import (
 
 
 class SignerJson(Struct, frozen=True, kw_only=True):
-    """Somebody whose signature counts."""
+    """A signer whose signature is accepted."""
 
     scheme: SignatureScheme
     signer: str
-    """The whole name: a fingerprint as the scheme's own tools write it, or the identity with its issuer."""
+    """The fingerprint in the scheme's own format, or the identity and its issuer."""
 
     @classmethod
     def of(cls, signer: Signer) -> Self:
-        """A signer of another scheme than GPG."""
         return cls(scheme=signer.scheme, signer=signer.name)
 
 
 class IdentityJson(Struct, frozen=True, kw_only=True):
-    """What a certificate says of whoever signed; texts are empty where it says nothing."""
+    """The signer's identity from a certificate. Missing values are empty strings."""
 
     issuer: str
     subject: str
@@ -42,45 +41,43 @@ class IdentityJson(Struct, frozen=True, kw_only=True):
 
 
 class ClaimJson(Struct, frozen=True, kw_only=True):
-    """What the signer states beside: signed, and proven by nothing."""
+    """A statement by the signer. It is signed but not otherwise verified."""
 
     name: str
     value: str
 
 
 class OtherSignatureJson(Struct, frozen=True, kw_only=True):
-    """One signature of another scheme than GPG, whatever came of it."""
+    """A non-GPG signature and its verification result."""
 
     scheme: SignatureScheme
     signer: str
-    """The whole name; while no known key made it, what the signature says of itself. May be empty."""
+    """The signer's full name. For an unknown key, this is the signature's own unverified claim. May be empty."""
     identity: IdentityJson | None
-    """Null for a key."""
+    """Null for a key-based signature."""
     document_kind: SignedKind
     document_digest: str
-    """`sha256:` and 64 digits of the signed document."""
+    """The signed document's digest, as `sha256:` and 64 hex digits."""
     state: EvidenceState
     detail: str
-    """The reason behind the state; may be empty."""
+    """Details of the state. May be empty."""
     signed_at: Time | None
-    """A time that was proven; null where none was."""
+    """The verified signing time, if any."""
     log: LogState
     claims: list[ClaimJson]
     found_at: str
     rule: str
-    """The rule of the policy that names the signer for the provider; empty when none does, and then it counts for
-    nothing."""
+    """The policy rule that lists the signer for this provider. If empty, the signature is not trusted."""
 
     @classmethod
     def of(cls, seen: SeenSignature) -> Self:
-        """One signature of a source."""
         return cls(**_members(seen))
 
 
 class SignedOtherwiseJson(
     Struct, frozen=True, kw_only=True, tag_field="kind", tag=ObservationKind.SIGNED_OTHERWISE.value
 ):
-    """A signature of another scheme than GPG covers a document that leads to the hash."""
+    """A non-GPG signature covers a document that references the hash."""
 
     source: SourceId
     signature: OtherSignatureJson
@@ -90,7 +87,6 @@ class SignedOtherwiseJson(
 
     @classmethod
     def of(cls, seen: OtherSignature) -> Self:
-        """One hash under a signature."""
         return cls(
             source=seen.source,
             signature=OtherSignatureJson.of(seen.signature),
@@ -101,17 +97,16 @@ class SignedOtherwiseJson(
 
 
 class FoundSignatureJson(OtherSignatureJson, frozen=True, kw_only=True):
-    """One signature of another scheme than GPG that a source gave out for a provider version."""
+    """A non-GPG signature that a source publishes for a provider version."""
 
     address: str
     version: str
     source: str
     hashes: list[str]
-    """Every hash that the signed document leads to, whether or not the signature counts."""
+    """The hashes that the signed document references, whether or not the signature is accepted."""
 
     @classmethod
     def of_signing(cls, signing: OtherSigning) -> Self:
-        """One signature of one source."""
         return cls(
             **_members(signing.signature),
             address=str(signing.address),

@@ -1,4 +1,4 @@
-"""Source answers in the JSON report, its `findings`: packages, lists, signatures, and the way to them."""
+"""JSON models for per-source results, reported under `findings`."""
 
 from __future__ import annotations
 
@@ -36,19 +36,18 @@ class PackageJson(Struct, frozen=True, kw_only=True):
     location: str
     basis: Basis
     size: int | None
-    """Bytes of the archive."""
+    """The archive size in bytes."""
     zh: str | None
     h1_archive: str | None
     h1_directory: str | None
-    """Of the folder that a client would unpack, which is the one that it records."""
+    """The h1 of the extracted directory, which `init` records."""
     client_refusal: str
-    """Why a client would refuse it with an empty lock file."""
+    """Why `init` would reject the package even with an empty lock file."""
     detail: str
-    """Why there is no package."""
+    """Why the package is unavailable."""
 
     @classmethod
     def of(cls, package: PackageFacts) -> Self:
-        """What became of it, and its hashes where it was there."""
         return cls(
             platform=str(package.platform),
             outcome=package.outcome,
@@ -64,11 +63,11 @@ class PackageJson(Struct, frozen=True, kw_only=True):
 
 
 class ListJson(Struct, frozen=True, kw_only=True):
-    """A list of one scheme's hashes that the origin registry stands behind."""
+    """A list of hashes of one scheme, published by the origin registry."""
 
     scheme: str
     hashes: int
-    """How many it has."""
+    """The number of hashes."""
     complete: bool
     authenticated: bool
     signed_by_fingerprints: list[HexDigits]
@@ -76,7 +75,6 @@ class ListJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, hash_list: HashList) -> Self:
-        """Its size and its standing; the hashes are rows of their own."""
         return cls(
             scheme=hash_list.scheme,
             hashes=len(hash_list.hashes),
@@ -88,7 +86,7 @@ class ListJson(Struct, frozen=True, kw_only=True):
 
 
 class JudgementJson(Struct, frozen=True, kw_only=True):
-    """What one offered key says of a signature."""
+    """The result of checking a signature with one published key."""
 
     position: int
     state: SignatureState
@@ -100,7 +98,6 @@ class JudgementJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, judgement: KeyJudgement) -> Self:
-        """Without the keys themselves, which the provider's `keys` has."""
         return cls(
             position=judgement.position,
             state=judgement.state,
@@ -113,7 +110,7 @@ class JudgementJson(Struct, frozen=True, kw_only=True):
 
 
 class ConclusionJson(Struct, frozen=True, kw_only=True):
-    """What a client would conclude."""
+    """The result that Terraform or OpenTofu would reach for a signature."""
 
     conclusion: ConclusionKind
     key_id: str
@@ -122,7 +119,6 @@ class ConclusionJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, conclusion: Conclusion) -> Self:
-        """Of one signed document."""
         return cls(
             conclusion=conclusion.kind,
             key_id=conclusion.key_id,
@@ -132,7 +128,7 @@ class ConclusionJson(Struct, frozen=True, kw_only=True):
 
 
 class SignatureJson(Struct, frozen=True, kw_only=True):
-    """What the offered keys say of one signed document, and what a client would conclude."""
+    """The verification results for one signed document."""
 
     document: DocumentJson
     issuers: list[str]
@@ -141,11 +137,10 @@ class SignatureJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, signature: DocumentSignature) -> Self:
-        """One signed document of a source."""
         return cls(
             document=DocumentJson.of(signature.document),
             issuers=list(signature.issuers),
-            keys=[JudgementJson.of(judgement) for judgement in signature.judgements],
+            keys=[JudgementJson.of(evaluation) for evaluation in signature.judgements],
             client=ConclusionJson.of(signature.conclusion),
         )
 
@@ -155,29 +150,28 @@ class LayerJson(Struct, frozen=True, kw_only=True):
 
     digest: str
     zh: str | None
-    """The hash with the same digits; null for a layer that is not the package's archive."""
+    """The equivalent zh hash. Null if the layer is not the package archive."""
 
 
 class OciChainJson(Struct, frozen=True, kw_only=True):
-    """How a package was reached in an OCI registry: every step after the tag is named by a digest."""
+    """The chain of digests from an OCI tag to a package."""
 
     repository: str
     """Registry and path."""
     tag: str
     index_digest: str
-    """What the tag led to when it was read; empty when that was not learned."""
+    """The digest that the tag resolved to. Empty if unknown."""
     platform: str | None
-    """OS_ARCH; null where the chain ends before it divides by platform."""
+    """OS_ARCH. Null if resolution stopped before a platform was selected."""
     manifest_digest: str
     """The platform's manifest; empty when it was not reached."""
     layers: list[LayerJson]
-    """As the manifest names them, lowest first."""
+    """In manifest order, base layer first."""
     credentials: str
-    """Where the credentials came from (kind and file), or “anonymous”; never a secret."""
+    """The type and file of the credentials, or "anonymous". Never contains a secret."""
 
     @classmethod
     def of(cls, answer: SourceAnswer, chain: OciChain) -> Self:
-        """One chain of an OCI mirror's answer."""
         return cls(
             repository=chain.repository,
             tag=chain.tag,
@@ -190,24 +184,23 @@ class OciChainJson(Struct, frozen=True, kw_only=True):
 
 
 class FindingJson(Struct, frozen=True, kw_only=True):
-    """What one source said of one provider version, beyond the hashes."""
+    """One source's result for a provider version."""
 
     source: str
     outcome: Outcome
     detail: str
     platforms: list[str] | None
-    """Every platform that the source knows of; null when it does not say."""
+    """The platforms that the source lists. Null if it provides no list."""
     packages: list[PackageJson]
     lists: list[ListJson]
     signatures: list[SignatureJson]
     chains: list[OciChainJson]
-    """Where the source is an OCI mirror, one for each platform that was reached."""
+    """For an OCI mirror, one item per resolved platform."""
     token_hosts: list[str]
-    """Hosts that were sent the token for this source: its own, and what its service discovery names or leads to."""
+    """The hosts that received this source's token: its own, and those reached through service discovery."""
 
     @classmethod
     def of(cls, answer: SourceAnswer) -> Self:
-        """One source's answer. Its keys and its problems are the provider's."""
         return cls(
             source=answer.source.id,
             outcome=answer.outcome,

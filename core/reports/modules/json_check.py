@@ -1,4 +1,4 @@
-"""The modules of a run in the JSON report of `check`. No secret of an address is in it."""
+"""JSON models for the module section of the check report. Secrets in sources are redacted."""
 
 from __future__ import annotations
 
@@ -14,28 +14,27 @@ from lockwarden.core.review.status import Answer, answer_for
 
 
 class UncalledEntryJson(Struct, frozen=True, kw_only=True):
-    """What the change does to an entry of the module lock that no call has which was looked at."""
+    """A changed module lock entry that no checked module call uses."""
 
     line: int | None
-    """In the change's module lock; null for an entry that is gone."""
+    """The line in the changed module lock. Null for a removed entry."""
     change: LockChangeJson
     problem: ModuleProblemJson
 
 
 class ModuleLockJson(Struct, frozen=True, kw_only=True):
-    """One module lock that calls were held against."""
+    """A module lock used in the check."""
 
     path: str
     sha256: str | None
-    """Of the one that counts; null where there is none."""
+    """SHA-256 of the applied lock. Null if there is none."""
     revision: str | None
-    """The base that it was read at; null for the working tree."""
+    """The base revision it was read from. Null for the working tree."""
     commit: str | None
     uncalled: list[UncalledEntryJson]
 
     @classmethod
     def of(cls, lock: LockReview, room: Room) -> Self:
-        """One of them, with as many entries as there is room for."""
         uncalled = (
             UncalledEntryJson(
                 line=line or None, change=LockChangeJson.of(change), problem=ModuleProblemJson.of(finding)
@@ -52,18 +51,17 @@ class ModuleLockJson(Struct, frozen=True, kw_only=True):
 
 
 class ModuleCheckJson(Struct, frozen=True, kw_only=True):
-    """The modules of all configurations of a run."""
+    """The module results for all configurations in a run."""
 
     answer: Answer
-    """Whether to commit, as far as the modules go."""
+    """The review status of the modules."""
     exit_code: ExitCode
-    """What they alone lead to."""
+    """The exit code for the modules alone."""
     locks: list[ModuleLockJson]
     configurations: list[RootModuleJson]
 
     @classmethod
     def of(cls, review: ModuleReview, room: Room) -> Self:
-        """All of them, with as many calls as there is room for."""
         return cls(
             answer=answer_for(review.exit_code),
             exit_code=review.exit_code,

@@ -1,4 +1,4 @@
-"""The module calls of configurations as JSON, `lockwarden.modules/1`. No secret of an address is in it."""
+"""The JSON module listing, `lockwarden.modules/1`. Secrets in sources are redacted."""
 
 from __future__ import annotations
 
@@ -31,34 +31,32 @@ _LONGEST: Final = 200
 
 
 class ModuleProblemJson(Struct, frozen=True, kw_only=True):
-    """What speaks against a call. An error leads to exit code 1, a warning to 3."""
+    """A finding about a module call. Errors give exit code 1, and warnings 3."""
 
     code: ProblemCode
-    """A stable word."""
+    """A stable problem code."""
     severity: Severity
     message: str
     hint: str
 
     @classmethod
     def of(cls, finding: ModuleFinding) -> Self:
-        """One finding."""
         return cls(code=finding.code, severity=finding.severity, message=finding.message, hint=finding.hint)
 
 
 class LockedModuleJson(Struct, frozen=True, kw_only=True):
-    """What the module lock has of a source."""
+    """A module lock entry."""
 
     revision: str | None
-    """The commit or digest that it meant; null where that was not known."""
+    """The locked commit ID or digest. Null if the source was not resolved."""
     h1: str | None
-    """Of the files that were installed; null where none were."""
+    """The hash of the installed files. Null if the module was not installed."""
     by: str
-    """Who locked it, by git's settings: a claim."""
+    """The author, from Git's configuration. Not verified."""
     at: Time
 
     @classmethod
     def of(cls, entry: LockedModule) -> Self:
-        """One entry."""
         return cls(
             revision=entry.revision or None,
             h1=entry.h1 if entry.files else None,
@@ -68,20 +66,18 @@ class LockedModuleJson(Struct, frozen=True, kw_only=True):
 
 
 class ResolvedJson(Struct, frozen=True, kw_only=True):
-    """What a source means today."""
+    """The current revision of a source."""
 
     revision: str
-    """The commit's ID, or the digest of the manifest or archive."""
+    """The commit ID, or the manifest or archive digest."""
     package: str | None
-    """The digest of the package, where there is one beside."""
+    """The package digest, if it differs from `revision`."""
     how: str
     pinned: str | None
-    """The same source so that it cannot mean anything else, without what may be a secret; null where it is so
-    already."""
+    """An immutable form of the source, with secrets redacted. Null if it is already immutable or cannot be pinned."""
 
     @classmethod
     def of(cls, resolved: Resolved) -> Self:
-        """One answer."""
         return cls(
             revision=resolved.revision,
             package=resolved.package or None,
@@ -91,21 +87,20 @@ class ResolvedJson(Struct, frozen=True, kw_only=True):
 
 
 class ComparisonJson(Struct, frozen=True, kw_only=True):
-    """An installed copy beside the package that its source means today."""
+    """An installed module compared with its current upstream package."""
 
     state: CopyState
     differences: list[str]
-    """The first of them."""
+    """The first few differences."""
     reason: str | None
-    """Why it is not known, or of which other revision it is."""
+    """Why the comparison was not possible, or which revisions differ."""
     installed: str | None
-    """The h1 of what is installed."""
+    """The h1 of the installed files."""
     package: str | None
-    """The h1 of as much of the package as such a copy has."""
+    """The h1 of the upstream files expected in this copy."""
 
     @classmethod
     def of(cls, found: CopyComparison) -> Self:
-        """One comparison."""
         return cls(
             state=found.state,
             differences=[shortened(difference, _LONGEST) for difference in found.differences],
@@ -116,21 +111,20 @@ class ComparisonJson(Struct, frozen=True, kw_only=True):
 
 
 class LockChangeJson(Struct, frozen=True, kw_only=True):
-    """What a change does to one entry of the module lock."""
+    """A change to a module lock entry."""
 
     kind: LockChangeKind
     source: str
-    """The address without what may be a secret."""
+    """The source address, with secrets redacted."""
     before: LockedModuleJson | None
-    """What the base has, maybe in another spelling of the source; null where it has nothing."""
+    """The base's entry, whose source may be written differently. Null if the entry was added."""
     after: LockedModuleJson | None
-    """What the change has; null where it removes the entry."""
+    """The new entry. Null if it was removed."""
     counts: bool
-    """Whether the base's policy lets it count."""
+    """Whether the base policy accepts the change."""
 
     @classmethod
     def of(cls, change: LockChange) -> Self:
-        """One change."""
         return cls(
             kind=change.kind,
             source=redacted_source(change.entry.source),
@@ -144,55 +138,56 @@ class ModuleCallJson(Struct, frozen=True, kw_only=True):
     """One module call."""
 
     key: str
-    """The names of the calls that lead there, as network.subnets."""
+    """The dotted call path, such as network.subnets."""
     path: str
     line: int
     source: str | None
-    """The address without what may be a secret; null where it is no constant."""
+    """The source address, with secrets redacted. Null if it is not a literal."""
     version: str | None
-    """The constraint of the call."""
+    """The version constraint."""
     kind: str | None
-    """local, registry, git, hg, http, s3, gcs, oci or file; null where it is not known."""
+    """One of local, registry, git, hg, http, s3, gcs, oci or file. Null if unknown."""
     pinning: Pinning = msgspec.field(name="class")
-    """How far the source pins what is installed."""
+    """How tightly the source pins the installed content."""
     reason: str
     unverifiable_transport: str | None
-    """Why anybody on the way could change it; null where nobody could."""
+    """Why the transport is insecure. Otherwise null."""
     secrets: list[str]
-    """What in the address may be a secret, without its value."""
+    """Names of the possible secrets in the address, without their values."""
     installed: InstalledState | None
-    """What a client has of it; null for local modules."""
+    """The installation state. Null for local modules."""
     folder: str | None
     installed_version: str | None
     locked: LockedModuleJson | None
-    """What the module lock has of the source; null where it has nothing, or there is none."""
+    """The module lock entry, if any."""
     resolved: ResolvedJson | None
-    """What the source means today; null where it is not known, or nobody was to ask."""
+    """The source's current revision. Null if resolution failed or was not requested."""
     comparison: ComparisonJson | None
-    """How the installed copy stands to the package of its source; null where they were not compared."""
+    """The installed copy compared with upstream. Null if not compared."""
     lock_change: LockChangeJson | None
-    """What the change under review does to its entry in the module lock; null for nothing, and without a base."""
+    """The change to the lock entry. Null if it is unchanged or there is no base."""
     problems: list[ModuleProblemJson]
 
     @classmethod
     def of(cls, listed: ListedCall) -> Self:
-        """One call."""
-        call, found, held = listed.call, listed.classified, listed.held_against
+        call, classification, lock_comparison = listed.call, listed.classified, listed.held_against
         return cls(
             key=call_name(listed),
             path=call.path,
             line=call.line,
             source=redacted_source(call.source) if call.source else None,
             version=shortened(call.version, _LONGEST) if call.version else None,
-            kind=found.kind or None,
-            pinning=found.pinning,
-            reason=found.reason,
-            unverifiable_transport=found.unverifiable_transport or None,
-            secrets=list(found.secrets),
+            kind=classification.kind or None,
+            pinning=classification.pinning,
+            reason=classification.reason,
+            unverifiable_transport=classification.unverifiable_transport or None,
+            secrets=list(classification.secrets),
             installed=listed.installed,
             folder=listed.folder or None,
             installed_version=listed.version or None,
-            locked=None if held is None or held.entry is None else LockedModuleJson.of(held.entry),
+            locked=None
+            if lock_comparison is None or lock_comparison.entry is None
+            else LockedModuleJson.of(lock_comparison.entry),
             resolved=ResolvedJson.of(listed.resolution) if isinstance(listed.resolution, Resolved) else None,
             comparison=None if listed.comparison is None else ComparisonJson.of(listed.comparison),
             lock_change=None if listed.lock_change is None else LockChangeJson.of(listed.lock_change),
@@ -201,7 +196,7 @@ class ModuleCallJson(Struct, frozen=True, kw_only=True):
 
 
 class UnreadJson(Struct, frozen=True, kw_only=True):
-    """What could not be read of a configuration."""
+    """A part of the configuration that could not be read."""
 
     path: str
     line: int | None
@@ -209,7 +204,6 @@ class UnreadJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, problem: ReadingProblem) -> Self:
-        """One problem."""
         return cls(path=problem.path, line=problem.line or None, message=problem.message)
 
 
@@ -218,13 +212,12 @@ class RootModuleJson(Struct, frozen=True, kw_only=True):
 
     path: str
     client: Client
-    """By whose rules it was read."""
+    """The client whose file selection rules were used."""
     calls: list[ModuleCallJson]
     problems: list[UnreadJson]
 
     @classmethod
     def of(cls, listing: ModuleListing, room: Room) -> Self:
-        """One configuration, with as many calls as there is room for."""
         return cls(
             path=listing.path,
             client=listing.client,
@@ -234,18 +227,19 @@ class RootModuleJson(Struct, frozen=True, kw_only=True):
 
 
 class ModulesJson(Struct, frozen=True, kw_only=True):
-    """What `lockwarden modules --format json` writes. Members may be added; none is removed or changes its meaning
-    within version 1. No secret of an address is in it."""
+    """Output of `lockwarden modules --format json`, with secrets in sources redacted.
+
+    Version 1 may gain fields, but existing fields are never removed or redefined.
+    """
 
     schema: Literal["lockwarden.modules/1"] = "lockwarden.modules/1"
     exit_code: ExitCode
-    """0 nothing to object to, 1 something speaks against a call, 2 something cannot be read, 3 something is not
-    known."""
+    """0 passed, 1 findings, 2 unreadable input, 3 verification incomplete."""
     configurations: list[RootModuleJson]
     diffs: list[PackageDiffJson] | UnsetType = UNSET
-    """What is new in the packages of sources that moved; absent without --diff."""
+    """Package diffs for sources that moved. Absent without --diff."""
     omitted: int | UnsetType = UNSET
-    """How many calls are left out because the report would be too large; absent when none is."""
+    """The number of calls omitted because of the size limit. Absent if zero."""
 
 
 def modules_json(
@@ -256,15 +250,15 @@ def modules_json(
     limit: int = MAX_JSON_SIZE,
     on_omitted: Callable[[int], None] | None = None,
 ) -> str:
-    """The listings as one JSON object. Calls that have no room in some `limit` bytes are counted."""
+    """Render the listings as JSON. Calls that do not fit in `limit` bytes are counted in `omitted`."""
     all_listings, all_diffs = tuple(listings), tuple(diffs or ())
 
     def render(budget: int) -> tuple[str, int]:
         # Diffs are 2 levels deep and calls 4. Overestimate their size only if the report is too large anyway.
-        room = Room(budget, depth=4 if budget < limit else 2)
-        configurations = [RootModuleJson.of(listing, room) for listing in all_listings]
-        included = UNSET if diffs is None else room.taken("diffs", map(PackageDiffJson.of, all_diffs))
-        omitted = sum(room.omitted.values())
+        remaining = Room(budget, depth=4 if budget < limit else 2)
+        configurations = [RootModuleJson.of(listing, remaining) for listing in all_listings]
+        included = UNSET if diffs is None else remaining.taken("diffs", map(PackageDiffJson.of, all_diffs))
+        omitted = sum(remaining.omitted.values())
         document = ModulesJson(
             exit_code=exit_code, configurations=configurations, diffs=included, omitted=omitted or UNSET
         )

@@ -1,4 +1,4 @@
-"""What is new in a module's package, in the JSON of `lockwarden modules --diff`. No secret of an address is in it."""
+"""JSON models for `lockwarden modules --diff`. Secrets in sources are redacted."""
 
 from __future__ import annotations
 
@@ -21,15 +21,14 @@ class PackageFileJson(Struct, frozen=True, kw_only=True):
 
     sha256: str
     size: int | None
-    """Null where only the digest is known."""
+    """Null if only the digest is known."""
     mode: str | None
-    """Permissions as octal digits; null where they are no part of the package."""
+    """Octal permissions. Null if the package does not record them."""
     program: str
-    """What runs it, of the program that a provider is; empty for any other file."""
+    """The executable format of the provider binary. Empty for other files."""
 
     @classmethod
     def of(cls, file: PackageFile | None) -> Self | None:
-        """None for a file that is not there."""
         if file is None:
             return None
         mode = None if file.mode is None else f"{file.mode:o}"
@@ -42,17 +41,16 @@ class FileDiffJson(Struct, frozen=True, kw_only=True):
     path: str
     change: FileChange
     before: PackageFileJson | None
-    """Null where it is added."""
+    """Null if the file was added."""
     after: PackageFileJson | None
-    """Null where it is removed."""
+    """Null if the file was removed."""
     lines: list[str]
-    """A unified diff without its head; long lines are cut."""
+    """A unified diff without its header. Long lines are truncated."""
     not_shown: str | None
-    """Why there are no lines, or not all; null where all are there."""
+    """Why `lines` is empty or incomplete. Otherwise null."""
 
     @classmethod
     def of(cls, diff: FileDiff) -> Self:
-        """One file."""
         return cls(
             path=shortened(diff.path, _LONGEST),
             change=diff.change,
@@ -64,34 +62,33 @@ class FileDiffJson(Struct, frozen=True, kw_only=True):
 
 
 class PackageDiffJson(Struct, frozen=True, kw_only=True):
-    """The package that was accepted for a source beside the one that it means today."""
+    """The diff between a source's locked and current package."""
 
     key: str
-    """The call's."""
+    """The module call's key."""
     source: str
     before: str | None
-    """What was accepted; null where the difference is not known."""
+    """The locked revision. Null if no diff is available."""
     after: str | None
     unknown: str | None
-    """Why the difference is not known; null where it is."""
+    """Why no diff is available. Otherwise null."""
     files: list[FileDiffJson]
     alike: int
-    """How many files are the same in both."""
+    """The number of identical files."""
     left_out: int
-    """How many more files differ than are listed."""
+    """The number of differing files omitted from `files`."""
 
     @classmethod
     def of(cls, diffed: DiffedCall) -> Self:
-        """One call."""
         diff = diffed.diff
-        known = diff if isinstance(diff, PackageDiff) else None
+        available = diff if isinstance(diff, PackageDiff) else None
         return cls(
             key=call_name(diffed.listed),
             source=redacted_source(diffed.listed.call.source),
-            before=None if known is None else known.before,
-            after=None if known is None else known.after,
+            before=None if available is None else available.before,
+            after=None if available is None else available.after,
             unknown=diff.reason if isinstance(diff, Unresolved) else None,
-            files=[] if known is None else list(map(FileDiffJson.of, known.files)),
-            alike=0 if known is None else known.alike,
-            left_out=0 if known is None else known.left_out,
+            files=[] if available is None else list(map(FileDiffJson.of, available.files)),
+            alike=0 if available is None else available.alike,
+            left_out=0 if available is None else available.left_out,
         )

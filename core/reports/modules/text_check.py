@@ -1,4 +1,4 @@
-"""The modules of a run as text, for `check`: what speaks against them, and with every call on request."""
+"""The module section of the `check` text report."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from lockwarden.core.reports.model.module_lines import module_lines
 
 
 def module_headlines(review: ModuleReview) -> Iterator[str]:
-    """The answer for each configuration, a line each."""
+    """Yield one status line per configuration."""
     for listing in review.listings:
         yield f"modules of {listing.path}: {listing_headline(listing)}"
     if not review.listings:
@@ -25,32 +25,30 @@ def module_headlines(review: ModuleReview) -> Iterator[str]:
 
 
 def module_sections(review: ModuleReview, *, every_call: bool) -> Iterator[str]:
-    """What is to tell of each configuration and module lock, below their names."""
+    """Yield the findings for each module lock and configuration, and optionally list all calls."""
     for lock in review.locks:
-        told = loudest_modules_first(findings_of_lock(lock))
-        if told:
+        findings = loudest_modules_first(findings_of_lock(lock))
+        if findings:
             yield from ("", f"Entries of {lock.path} that no call has which was looked at")
-            yield from (line for each in told for line in module_finding_lines(each))
+            yield from (line for finding in findings for line in module_finding_lines(finding))
     for listing in review.listings:
-        told = findings_of_listing(listing)
-        if told:
+        findings = findings_of_listing(listing)
+        if findings:
             yield from ("", f"Modules of {listing.path}")
-            yield from (line for each in told for line in module_finding_lines(each))
+            yield from (line for finding in findings for line in module_finding_lines(finding))
     if every_call:
         yield from ("", "Every module call")
         yield from (f"  {line}" for line in module_lines(review.listings))
 
 
 def module_finding_lines(told: LocatedModuleFinding) -> Iterator[str]:
-    """One finding, with its place, and below it what it is about and what to do."""
     finding = told.finding
-    place = told.path if finding.line is None else f"{told.path}:{finding.line}"
-    about = f"  {told.name}" if told.name else ""
-    yield f"  {place}{about}  {finding.severity}: {finding.name}: {finding.message}"
+    location = told.path if finding.line is None else f"{told.path}:{finding.line}"
+    subject = f"  {told.name}" if told.name else ""
+    yield f"  {location}{subject}  {finding.severity}: {finding.name}: {finding.message}"
     yield from (f"    {line}" for line in finding.lines)
 
 
 def module_lock_lines(review: ModuleReview) -> Iterator[str]:
-    """The module locks that counted."""
     for lock in review.locks:
         yield f"Module lock: {lock_line(lock)}"

@@ -1,6 +1,4 @@
-"""The difference between an accepted package of a module and today's, as lines of plain text; whoever shows them
-reveals them.
-"""
+"""Render package diffs as plain text. Callers must escape control characters."""
 
 from __future__ import annotations
 
@@ -18,7 +16,7 @@ _LONGEST: Final = 200
 
 
 def diff_lines(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
-    """Each source that moved, with what is new in its package, file by file; nothing for None."""
+    """Yield the diff of each moved source. None means that no diff was requested."""
     if diffs is None:
         return
     count = 0
@@ -38,7 +36,6 @@ def diff_lines(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
 
 
 def package_lines(diff: PackageDiff) -> Iterator[str]:
-    """Both packages, and every file that differs."""
     yield f"  - {diff.before}"
     yield f"  + {diff.after}"
     total = len(diff.files) + diff.left_out
@@ -69,17 +66,16 @@ def _sizes(file: FileDiff) -> str:
 
 
 def _program(file: FileDiff) -> str:
-    """That it is the program that a provider is, and what runs it."""
-    found = dict.fromkeys(
+    """Label the provider executable with its format."""
+    formats = dict.fromkeys(
         package_file.program
         for package_file in (file.before, file.after)
         if package_file is not None and package_file.program
     )
-    return f" (the program, {' → '.join(found)})" if found else ""
+    return f" (the program, {' → '.join(formats)})" if formats else ""
 
 
 def modes_words(file: FileDiff) -> str:
-    """The permissions, where they differ."""
     modes = [
         package_file.mode
         for package_file in (file.before, file.after)
