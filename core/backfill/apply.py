@@ -89,5 +89,6 @@ def _note(file: FoundMetadataFile, filling: Filling, applied: Applied) -> None:
         applied.written.append(file.shown)
     for conflict in filling.conflicts:
         applied.conflicts.append(
-            f"{file.shown}: {conflict.version} {conflict.platform} has {conflict.there} already, and its package {conflict.computed}"
+            f"{file.shown}: {conflict.version} {conflict.platform} lists {conflict.there}, but the package "
+            f"has {conflict.computed}"
         )

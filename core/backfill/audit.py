@@ -113,12 +113,13 @@ class MetadataAudit:
                 finding = MetadataFinding(
                     code=ProblemCode.METADATA_SAMPLE_DIFFERS,
                     severity=Severity.ERROR,
-                    message=f"{label}: fetched again, it is {line.state}: {line.reason}",
-                    hint="do anew all that was written by the same run as this value",
+                    message=f"{label}: the downloaded package does not match the metadata ({line.state}): "
+                    f"{line.reason}",
+                    hint="recompute all values written by the same backfill run",
                 )
                 self._add(target.path, "sampled", [_problem(finding, None)])
             else:
-                reason = "it was not looked at" if line is None else f"{line.state}: {line.reason}"
+                reason = "not downloaded" if line is None else f"{line.state}: {line.reason}"
                 unchecked.append(f"{target.subject.provider} {label}: {reason}")
         self._own += _of_sample(
             matches, mismatches, unchecked, seed, 0 if self._sampler is None else self._sampler.total
@@ -128,9 +129,9 @@ class MetadataAudit:
         """Return the registry summary, followed by each file that has findings."""
         counts = self._counts
         summary = (
-            f"{counted(counts.files, 'metadata file')}, {counted(counts.versions, 'version')}"
-            f" ({counts.filled_versions:,} filled, {counts.partial_versions:,} partly),"
-            f" {counted(counts.targets, 'target')}"
+            f"{counted(counts.files, 'metadata file')}, {counted(counts.versions, 'version')} "
+            f"({counts.filled_versions:,} complete, {counts.partial_versions:,} partial), "
+            f"{counted(counts.targets, 'target')}"
         )
         files = [FileResult(path=self._shown or ".", problems=tuple(self._own), checked=summary)]
         files += (
@@ -161,24 +162,24 @@ def _of_sample(agreeing: int, differing: int, open_: Sequence[str], seed: str, t
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLED,
             severity=Severity.NOTE,
-            message=f"{agreeing:,} of {counted(checked, 'package')} that were fetched again, of {total:,} that are"
-            f" filled, are as the metadata says (seed {seed}): with {CONFIDENCE:.0%} confidence at most {error_bound:.2%} of"
-            " all are wrong",
+            message=f"{agreeing:,} of {counted(checked, 'sampled package')} matched the metadata (drawn from "
+            f"{total:,} with seed {seed}). With {CONFIDENCE:.0%} confidence, at most {error_bound:.2%} of all "
+            "entries are wrong",
         )
     if not checked and not open_:
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
-            message="no package could be drawn: none that was read has a digest, an h1 and a size",
-            hint="fill the metadata first, with lockwarden registry backfill",
+            message="nothing to sample: no package in the readable metadata has a checksum, an h1 hash and a size",
+            hint="run `lockwarden registry backfill` to add the missing values",
         )
     if open_:
         more = f"; and {len(open_) - 1:,} more" if len(open_) > 1 else ""
         yield FileProblem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
-            message=f"{counted(len(open_), 'package')} of the sample could not be checked: {open_[0]}{more}",
-            hint="draw the sample again with the same seed when their servers answer",
+            message=f"{counted(len(open_), 'sampled package')} could not be checked: {open_[0]}{more}",
+            hint=f"retry with `--seed {seed}` when the servers are available",
         )
 
 
@@ -227,5 +228,5 @@ def _blacklist(root: Path) -> Mapping[str, list[str]]:
         for entry in document.get("providers") or ():
             versions[f"{entry['namespace']}/{entry['name']}".lower()].append(str(entry["version"]))
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, AttributeError, KeyError, TypeError) as error:
-        raise MetadataError(f"{path} is not a list of versions that must not be added: {error}") from error
+        raise MetadataError(f"invalid version blacklist {path}: {error}") from error
     return versions

@@ -50,7 +50,7 @@ def refuse_tracked(path: Path, environ: Mapping[str, str]) -> None:
     """
     if not path.is_file():
         return
-    hint = "read what it says, and name it with --journal if you mean it, or take it away"
+    hint = "review the journal and pass it with `--journal` if you trust it, or delete it"
     try:
         repository = find_repository(path, environ)
         relative_path = None if repository is None else inside(entry_of(path), repository.root)
@@ -59,8 +59,8 @@ def refuse_tracked(path: Path, environ: Mapping[str, str]) -> None:
         if all(entry.path != relative_path for entry in tracked(repository.git, relative_path.__eq__)):
             return
     except (GitError, ToolError) as error:
-        raise InputError(f"nobody knows who wrote the journal {path}: {error.message}", hint=hint) from error
-    raise InputError(f"the journal {path} is one that git tracks, so it came with the files beside it", hint=hint)
+        raise InputError(f"cannot determine whether Git tracks journal {path}: {error.message}", hint=hint) from error
+    raise InputError(f"journal {path} is tracked by Git, so it is not trusted by default", hint=hint)
 
 
 def journaled(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
@@ -70,7 +70,9 @@ def journaled(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
     """
     for path in paths:
         if not path.is_file():
-            raise InputError(f"there is no journal {path}", hint="--journal names what a backfill has written")
+            raise InputError(
+                f"journal {path} not found", hint="set `--journal` to a file written by `lockwarden registry backfill`"
+            )
     lines = {str(path): read_journal(_bytes(path), str(path)) for path in paths}
     merged(lines)
     return tuple(line for journal_lines in lines.values() for line in journal_lines)
@@ -84,8 +86,11 @@ def _bytes(path: Path) -> bytes:
     except FileNotFoundError:
         return b""
     except OSError as error:
-        raise InputError(f"the journal {path} cannot be read: {reason_of(error)}") from error
-    raise InputError(f"the journal {path} is no file", hint="--journal names what a backfill writes, or has written")
+        raise InputError(f"cannot read journal {path}: {reason_of(error)}") from error
+    raise InputError(
+        f"journal {path} is not a regular file",
+        hint="set `--journal` to a file written by `lockwarden registry backfill`",
+    )
 
 
 class OpenJournal:
@@ -111,14 +116,14 @@ class OpenJournal:
         except BlockingIOError as error:
             self._close()
             raise InputError(
-                f"another run writes to the journal {self.path}",
-                hint="wait for it, or give this run a journal of its own; several journals can be applied together",
+                f"journal {self.path} is in use by another run",
+                hint="wait for that run, or use a different `--journal`. Several journals can be applied together",
             ) from error
         except OSError as error:
             self._close()
             raise InputError(
-                f"the journal {self.path} cannot be opened: {reason_of(error)}",
-                hint="--journal names a file in a folder that is there and that you may write to",
+                f"cannot open journal {self.path}: {reason_of(error)}",
+                hint="set `--journal` to a file in an existing, writable directory",
             ) from error
         return self
 
@@ -142,8 +147,8 @@ class OpenJournal:
                 self._unsynced = 0
         except OSError as error:
             raise SaveError(
-                f"the journal {self.path} cannot be written: {reason_of(error)}",
-                hint="make room on its disk and go on with the same command; what it has already is not done again",
+                f"cannot write journal {self.path}: {reason_of(error)}",
+                hint="free some disk space, then run the same command to resume",
             ) from error
 
     @contextmanager
@@ -159,8 +164,8 @@ class OpenJournal:
             directory.mkdir(mode=0o700)
         except OSError as error:
             raise InputError(
-                f"{directory} cannot be made, where packages lie until they are hashed: {reason_of(error)}",
-                hint="take away what is there; or --journal names a file in a folder that you may write to",
+                f"cannot create download directory {directory}: {reason_of(error)}",
+                hint="remove that path, or set `--journal` to a file in a writable directory",
             ) from error
         try:
             yield directory.absolute()

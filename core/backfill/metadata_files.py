@@ -46,10 +46,10 @@ def metadata_files(folder: Path) -> tuple[FoundMetadataFile, ...]:
     """
     files = tuple(_found(folder))
     if not files:
-        reason = "there is no such folder" if not folder.is_dir() else "it has no providers/LETTER/NAMESPACE/NAME.json"
+        reason = "no such directory" if not folder.is_dir() else "expected providers/LETTER/NAMESPACE/NAME.json"
         raise InputError(
-            f"{folder} is no folder with the metadata of a registry: {reason}",
-            hint="name a checkout of a registry's repository, such as that of opentofu/registry",
+            f"no registry metadata in {folder}: {reason}",
+            hint="pass a checkout of a registry repository, such as opentofu/registry",
         )
     return files
 
@@ -85,12 +85,12 @@ def read_file(path: Path) -> bytes:
     except OSError as error:
         if error.errno == errno.ELOOP:
             raise MetadataError(
-                f"{path} is a symbolic link, and was not followed",
-                hint="put the file itself in its place: the registry's tools may read what it leads to",
+                f"{path} is a symlink and was not followed",
+                hint="replace it with a regular file, because the registry's tools may follow the symlink",
             ) from error
-        raise MetadataError(f"{path} cannot be read: {reason_of(error)}") from error
+        raise MetadataError(f"cannot read {path}: {reason_of(error)}") from error
     if len(data) > MAX_SIZE:
-        raise MetadataError(f"{path} has more than {MAX_SIZE} bytes")
+        raise MetadataError(f"{path} is larger than {MAX_SIZE} bytes")
     return data
 
 
@@ -102,14 +102,14 @@ def replace_file(path: Path, data: bytes, *, expected: bytes) -> None:
     try:
         with _only_writer(path), written_beside(path, data, like=path.lstat()) as temporary:
             if read_file(path) != expected:
-                raise FileChangedError(f"{path} was changed since it was read, so nothing was written")
+                raise FileChangedError(f"{path} changed after it was read, so nothing was written")
             temporary.replace(path)
     except MetadataError as error:
         raise FileChangedError(f"{error.message}, so nothing was written") from error
     except OSError as error:
         raise SaveError(
-            f"{path} could not be written, so the old file is still there: {reason_of(error)}",
-            hint="check that you may write to its folder and that the disk has room",
+            f"cannot write {path} (the file is unchanged): {reason_of(error)}",
+            hint="check the directory's permissions and the free disk space",
         ) from error
     sync_folder(path.parent)
 

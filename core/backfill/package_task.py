@@ -129,13 +129,13 @@ def _failure(error: SourceError, last: AnswerHead | None) -> WorkOutcome:
 def _of_bytes(known: KnownPackage, wanted: Hash, package: PlannedPackage, last: AnswerHead) -> WorkOutcome:
     zh, size, facts = known.zh.value, known.size, known.facts
     if known.zh != wanted:
-        reason = f"its bytes have another sha256, twice; content type “{last.content_type}”"
+        reason = f"SHA-256 mismatch after a retry; content type “{last.content_type}”"
         return WorkOutcome(state=State.CHANGED, reason=reason, zh=zh, size=size)
     if facts is None or facts.h1_archive is None:
         state, reason = _without_h1(known)
         return WorkOutcome(state=state, reason=reason, zh=zh, size=size, facts=facts)
     if facts.h1_archive.text == EMPTY_H1:
-        return WorkOutcome(state=State.CORRUPT, reason="it holds no file at all", zh=zh, size=size, facts=facts)
+        return WorkOutcome(state=State.CORRUPT, reason="the archive contains no files", zh=zh, size=size, facts=facts)
     conflicts = "; ".join(_differing(package, facts.h1_archive.text, size))
     state = State.CONFLICT if conflicts else State.DONE
     return WorkOutcome(state=state, reason=conflicts, zh=zh, size=size, facts=facts)
@@ -147,15 +147,15 @@ def _without_h1(known: KnownPackage) -> tuple[State, str]:
         return (State.FAILED if error.code in _PASSING else State.CORRUPT), error.message
     fatal = [anomaly for anomaly in known.facts.oddities if anomaly.fatal] if known.facts is not None else []
     state = State.TOO_LARGE if fatal and fatal[0].code in _OUR_LIMITS else State.CORRUPT
-    return state, fatal[0].message if fatal else "its content cannot be hashed"
+    return state, fatal[0].message if fatal else "the archive contents cannot be hashed"
 
 
 def _differing(package: PlannedPackage, h1: str, size: int) -> Iterator[str]:
     for claimed_h1, claimed_size in package.claims:
         if claimed_h1 and claimed_h1 != h1:
-            yield f"the file has {claimed_h1}, and it is {h1}"
+            yield f"the metadata lists {claimed_h1}, but the package has {h1}"
         if claimed_size and claimed_size != size:
-            yield f"the file says {claimed_size} bytes, and it has {size}"
+            yield f"the metadata lists {claimed_size} bytes, but the package has {size}"
 
 
 def _moment(seconds: float) -> str:

@@ -16,7 +16,7 @@ from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.signing_keys import KeyState
 
 _LARGEST = 1024 * 1024
-_LINK = "it is a symbolic link, and was not followed"
+_LINK = "this path is a symlink and was not followed"
 
 
 def key_findings(
@@ -31,13 +31,13 @@ def key_findings(
     for path, skip_reason in _places(directory):
         parts = path.relative_to(directory).parts
         if skip_reason:
-            yield path, _found(Severity.ERROR, f"{skip_reason}: whether it has keys, and whose, is open")
+            yield path, _found(Severity.ERROR, f"{skip_reason}, so its keys were not checked")
         if skip_reason or len(parts) not in {3, 4}:
             continue
         owner = "/".join(parts[1:-1]).lower()
         key_owners.add(owner)
         if not any(owner in {provider, provider.partition("/")[0]} for provider in map(_owned, providers)):
-            yield path, _found(Severity.WARNING, "its folder matches no provider, so it is never used")
+            yield path, _found(Severity.WARNING, "unused key: its directory does not match any provider")
         if verifier is not None:
             yield from ((path, finding) for finding in _of_file(path, verifier))
     without_keys = [
@@ -50,7 +50,8 @@ def key_findings(
             None,
             _found(
                 Severity.NOTE,
-                f"{len(without_keys)} providers have no key, so nothing signed speaks of them: {examples}{more}",
+                f"{len(without_keys)} providers have no signing key, so their signatures cannot be verified: "
+                f"{examples}{more}",
             ),
         )
 
@@ -60,7 +61,7 @@ def _places(folder: Path) -> Iterator[tuple[Path, str]]:
     entries: list[tuple[Path, str]] = []
 
     def record_error(error: OSError) -> None:
-        entries.append((Path(os.fsdecode(error.filename)), f"it cannot be looked into, {reason_of(error)}"))
+        entries.append((Path(os.fsdecode(error.filename)), f"cannot read this directory ({reason_of(error)})"))
 
     if folder.is_symlink():
         entries.append((folder, _LINK))
@@ -88,10 +89,10 @@ def _of_file(path: Path, verifier: SignatureVerifier) -> Iterator[MetadataFindin
             armor = file.read(_LARGEST).decode("utf-8", "replace")
         defect, keys = verifier.keys_now(armor)
     except (OSError, ToolError, NoAnswerError) as error:
-        yield _found(Severity.WARNING, f"it could not be looked into: {error}")
+        yield _found(Severity.WARNING, f"cannot inspect the key file: {error}")
         return
     if defect:
-        yield _found(Severity.ERROR, f"no client can use it: {defect}")
+        yield _found(Severity.ERROR, f"Terraform and OpenTofu cannot use this key file: {defect}")
     for key in keys:
         if key.state is not KeyState.VALID:
             yield _found(Severity.WARNING, f"the key {key.fingerprint} is {key.state.label}")

@@ -36,12 +36,12 @@ async def fetched_metadata(url: str, settings: WorkSettings, place: WorkRuntime)
                 else:
                     stored = await download(http, url, store, promised=lambda _: True)
                     if await store.unpack(stored.zh, Path(directory), kind="") is None:
-                        raise InputError(f"what {redacted(url)} gives is gone from the disk already")
+                        raise InputError(f"the download from {redacted(url)} was removed before it could be extracted")
         except (SourceError, ArchiveError) as error:
             raise InputError(
-                f"no metadata can be had from {redacted(url)}: {error.message}",
-                hint="name a metadata file, as …/providers/a/acme/widget.json, or a .tar.gz or .zip archive of the"
-                " registry's repository",
+                f"cannot download metadata from {redacted(url)}: {error.message}",
+                hint="pass the URL of a metadata file (…/providers/a/acme/widget.json), or of a .tar.gz or .zip "
+                "archive of the registry repository",
             ) from error
         yield Path(directory)
 
@@ -51,12 +51,14 @@ async def _one_file(http: HttpClient, url: str, folder: Path) -> None:
     parts = provider_of(path)
     if parts is None or any(part in {".", ".."} for part in parts):
         raise InputError(
-            f"{redacted(url)} is not named like a metadata file",
-            hint="the name of one ends with providers/LETTER/NAMESPACE/NAME.json",
+            f"{redacted(url)} is not a metadata file URL",
+            hint="use a URL that ends with providers/LETTER/NAMESPACE/NAME.json",
         )
     document = await http.get_document(url, stage=Stage.METADATA, limit=MAX_SIZE)
     if document.status != _OK:
-        raise InputError(f"{redacted(url)} answered {document.status}", hint="look whether the file is still there")
+        raise InputError(
+            f"{redacted(url)} returned HTTP {document.status}", hint="check that the file still exists at this URL"
+        )
     target = folder / "providers" / parts[0][:1].lower() / parts[0] / f"{parts[1]}.json"
     await asyncio.to_thread(_written, target, document.body)
 

@@ -27,7 +27,7 @@ _FOLDER: Final = "documents/"
 _BLOCK: Final = 512
 _END: Final = bytes(2 * _BLOCK)
 _DOCUMENT: Final = re.compile(r"documents/[0-9a-f]{64}\Z")
-_HINT: Final = "make it anew with “lockwarden bundle”, and bring the whole file over"
+_HINT: Final = "recreate the bundle with `lockwarden bundle` and copy the complete file"
 _READER: Final = msgspec.json.Decoder(BundleRecord)
 """Created at import time: msgspec crashes if two threads race to decode a type for the first time."""
 
@@ -43,9 +43,9 @@ def written(record: BundleRecord, documents: Mapping[str, bytes]) -> bytes:
     size = len(_END) + sum(_BLOCK + len(content) + -len(content) % _BLOCK for _, content in members)
     if len(body) > MAX_RECORD or len(documents) > MAX_DOCUMENTS or size > MAX_SIZE:
         raise BundleTooLargeError(
-            f"the evidence has {size} bytes in {len(documents)} documents; a bundle has at most {MAX_SIZE} in"
-            f" {MAX_DOCUMENTS}",
-            hint="make bundles of fewer lock files at a time",
+            f"evidence bundle is too large: {size} bytes in {len(documents)} documents (limits: {MAX_SIZE} "
+            f"bytes, {MAX_DOCUMENTS} documents)",
+            hint="split the lock files across several bundles",
         )
     return b"".join(_member(name, content) for name, content in members) + _END
 
@@ -76,18 +76,18 @@ def read_bundle(data: bytes, name: str) -> Bundle:
         members = _members(data)
         body = members.pop(_RECORD, None)
         if body is None:
-            raise _UnusableError("it holds no evidence")
+            raise _UnusableError(f"{_RECORD} is missing")
         record = _READER.decode(body)
         documents = {member_name.removeprefix(_FOLDER): content for member_name, content in members.items()}
         _check_documents(record, documents)
         if written(record, documents) != data:
-            raise _UnusableError("it is not as it was written")
+            raise _UnusableError("the file was modified after it was created")
     except ArchiveError as error:
         raise _refused(name, error.message) from error
     except _UnusableError as error:
         raise _refused(name, str(error)) from error
     except (msgspec.DecodeError, RecursionError, UnicodeError) as error:  # msgspec raises the last for invalid UTF-8
-        raise _refused(name, "what it says cannot be read: it is cut, or another version wrote it") from error
+        raise _refused(name, f"{_RECORD} is truncated or was written by an incompatible version") from error
     return Bundle(record=record, documents=documents, digest=hashlib.sha256(data).hexdigest())
 
 
@@ -96,22 +96,22 @@ class _UnusableError(Exception):
 
 
 def _refused(name: str, why: str) -> InputError:
-    return InputError(f"the evidence in {name} cannot be used: {why}", hint=_HINT)
+    return InputError(f"invalid evidence bundle {name}: {why}", hint=_HINT)
 
 
 def _members(data: bytes) -> dict[str, bytes]:
     if len(data) > MAX_SIZE:
-        raise _UnusableError(f"it has more than {MAX_SIZE} bytes, which is the limit")
+        raise _UnusableError(f"the file exceeds the limit of {MAX_SIZE} bytes")
     members: dict[str, bytes] = {}
     for entry, content in members_of(io.BytesIO(data)):
         name = entry.name.decode("ascii", "replace")
         if entry.kind is not MemberKind.FILE or (name != _RECORD and not _DOCUMENT.match(name)) or name in members:
-            raise _UnusableError("it holds something that is no evidence")
+            raise _UnusableError("the archive has an unexpected or duplicate entry")
         if len(members) > MAX_DOCUMENTS:
-            raise _UnusableError(f"it holds more than {MAX_DOCUMENTS} documents, which is the limit")
+            raise _UnusableError(f"the archive exceeds the limit of {MAX_DOCUMENTS} documents")
         members[name] = b"".join(content)
         if name == _RECORD and len(members[name]) > MAX_RECORD:
-            raise _UnusableError(f"its document has more than {MAX_RECORD} bytes, which is the limit")
+            raise _UnusableError(f"{_RECORD} exceeds the limit of {MAX_RECORD} bytes")
     return members
 
 
@@ -119,10 +119,10 @@ def _check_documents(record: BundleRecord, documents: Mapping[str, bytes]) -> No
     """Check that each document matches its digest, and that none is missing or unreferenced."""
     for digest, content in documents.items():
         if hashlib.sha256(content).hexdigest() != digest:
-            raise _UnusableError(f"the document {digest[:12]}… does not have the digest by which it is named")
+            raise _UnusableError(f"digest mismatch for document {digest[:12]}…")
     referenced = set(bodies_of(record))
     if referenced != set(documents):
-        raise _UnusableError("documents are missing in it, or nothing in it means them")
+        raise _UnusableError("documents are missing or unreferenced")
 
 
 def bodies_of(record: BundleRecord) -> Iterable[str]:

@@ -20,7 +20,7 @@ NAMESPACE: Final = "evidence@lockwarden"
 SUFFIX: Final = ".sig"
 """Appended to the bundle's file name, as ssh-keygen does."""
 _SKEW: Final = timedelta(minutes=5)
-UNSIGNED: Final = "nobody has signed it"
+UNSIGNED: Final = "the bundle is not signed"
 
 
 class Vouching(Struct, frozen=True, kw_only=True):
@@ -46,27 +46,30 @@ def vouching_for(
     parsed = read_ssh_signature(signature.decode("ascii", "replace"))
     if parsed.namespace != NAMESPACE:
         raise InputError(
-            f"the signature {name}{SUFFIX} is for “{parsed.namespace[:80]}”, and not for evidence",
-            hint=f"sign it for {NAMESPACE}: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {name}",
+            f"signature {name}{SUFFIX} uses namespace “{parsed.namespace[:80]}”, expected {NAMESPACE}",
+            hint=f"sign the bundle with `ssh-keygen -Y sign -n {NAMESPACE} -f KEY {name}`",
         )
     if not is_good_ssh(parsed, data):
         raise InputError(
-            f"the signature {name}{SUFFIX} is not over {name}: one of them was changed, or belongs to something else",
-            hint="bring both files over anew from whoever made them",
+            f"signature {name}{SUFFIX} does not match {name}: one file was modified, or they do not belong together",
+            hint="copy both files again from the machine that created them",
         )
     key = parsed.key.fingerprint
     if not touched(parsed):
-        return Vouching(doubt=f"{key} has signed it, and nobody touched the security key that it lies in")
+        return Vouching(doubt=f"the bundle was signed by security key {key} without a touch to confirm user presence")
     if signers is None:
-        return Vouching(fingerprint=key, doubt=f"{key} has signed it, and you named nobody who may vouch for evidence")
+        return Vouching(fingerprint=key, doubt=f"the bundle is signed by {key}, but no allowed signers are configured")
     entries = [signer for signer in signers.of(parsed.key) if signer.serves(NAMESPACE)]
     if not entries:
         return Vouching(
-            fingerprint=key, doubt=f"{key} has signed it, whom {signers.path} does not name for {NAMESPACE}"
+            fingerprint=key, doubt=f"the bundle is signed by {key}, which {signers.path} does not allow for {NAMESPACE}"
         )
     valid_entries = [entry for entry in entries if not entry.begins_later(now) and not entry.has_ended(now)]
     if not valid_entries:
-        return Vouching(fingerprint=key, doubt=f"{key} has signed it, whom {signers.path} does not name for this time")
+        return Vouching(
+            fingerprint=key,
+            doubt=f"the bundle is signed by {key}, whose entry in {signers.path} has expired or is not yet valid",
+        )
     return Vouching(fingerprint=key, signer=_named(valid_entries[0]), doubt="")
 
 
@@ -75,10 +78,10 @@ def in_time(vouching: Vouching, made: datetime, now: datetime, *, max_age: timed
     if not vouching.fingerprint:
         return vouching
     if made > now + _SKEW:
-        return Vouching(doubt=f"it claims to be made on {made:%Y-%m-%d}, which is in the future")
+        return Vouching(doubt=f"the bundle's creation date, {made:%Y-%m-%d}, is in the future")
     if max_age is not None and now - made > max_age:
         return Vouching(
-            doubt=f"it was made on {made:%Y-%m-%d}, and you take none that is older than {max_age.days} days"
+            doubt=f"the bundle was created on {made:%Y-%m-%d} and exceeds the maximum age of {max_age.days} days"
         )
     return vouching
 

@@ -28,7 +28,7 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.versions import Version
 
 _T = TypeVar("_T")
-_HINT: Final = "make the evidence anew, with the same options"
+_HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same options as this run"
 
 
 class RecordingFolder:
@@ -136,7 +136,7 @@ class RecordedFolder:
     async def unpacked(self, package: LocalPackage) -> FolderFacts:
         outcome = self._unpacked.get(below(self.base, package.path))
         if outcome is None:
-            raise ArchiveError("it is not in the evidence", code=ArchiveFault.UNREADABLE, hint=_HINT)
+            raise ArchiveError("the package is not in the evidence bundle", code=ArchiveFault.UNREADABLE, hint=_HINT)
         if isinstance(outcome, ArchiveError):
             raise outcome
         return outcome
@@ -154,7 +154,7 @@ def outcome_of(record: PackageRecord) -> KnownPackage | SourceError:
         return record.error.error()
     package = None if record.package is None or record.error is not None else record.package.known()
     if package is None or not package.zh.usable or package.size < 0:
-        raise ValueError("a package contradicts itself")
+        raise ValueError("inconsistent package record")
     return package
 
 
@@ -162,11 +162,11 @@ def _unpacked(record: UnpackedRecord) -> FolderFacts | ArchiveError:
     if record.error is not None and record.content is None:
         return record.error.error()
     if record.content is None or record.error is not None:
-        raise ValueError("a folder contradicts itself")
+        raise ValueError("inconsistent directory record")
     return record.content.facts()
 
 
 def _missing(what: str) -> SourceError:
     return NoAnswerError(
-        f"{what} is not in the evidence", stage=Stage.FOLDER, code=ProblemCode.NOT_IN_EVIDENCE, hint=_HINT
+        f"{what} is not in the evidence bundle", stage=Stage.FOLDER, code=ProblemCode.NOT_IN_EVIDENCE, hint=_HINT
     )

@@ -51,7 +51,7 @@ _HEADERS: Final = ("content-length", "docker-content-digest", "link")
 _EXACT: Final = frozenset({Stage.SUMS, Stage.SIGNATURE})
 """Redaction would invalidate these documents, so they are omitted if they need it."""
 _MOST: Final = 16
-_WITHHELD: Final = "the answer is not in the evidence, since it holds what must not leave the machine that got it"
+_WITHHELD: Final = "the response was omitted from the evidence bundle because it contains sensitive data"
 
 DocumentOutcome = HttpDocument | SourceError
 _T = TypeVar("_T", bound=msgspec.Struct)
@@ -177,8 +177,8 @@ class Recorder:
         data = written(record, contents)
         if secrets.stand_in(data):  # for example in a source name, which cannot be omitted
             raise InputError(
-                "the evidence would hold a secret that was sent, so it was not written",
-                hint="take secrets out of the names and addresses of sources",
+                "the evidence bundle was not written because it would contain a secret",
+                hint="remove secrets from source names and URLs",
             )
         return data
 

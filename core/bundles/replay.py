@@ -29,7 +29,7 @@ from lockwarden.core.values.urls import host_of, objection, readable, redacted
 from lockwarden.core.values.versions import Version
 
 _OK: Final = 200
-_HINT: Final = "make the evidence anew, with the same options"
+_HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same options as this run"
 
 
 class Served(Struct, frozen=True, kw_only=True):
@@ -57,11 +57,11 @@ class ReplayedPlan(Struct, frozen=True, kw_only=True):
         source_ids = [source.id for source in record.sources]
         planned = [release for plan in record.plans for release in plan.releases]
         if len(set(source_ids)) != len(source_ids) or not all(source_ids):
-            raise ValueError("two sources with one name, or one without any")
+            raise ValueError("duplicate or empty source ID")
         if not all(
             set(release_record.chain) <= set(release_record.sources) <= set(source_ids) for release_record in planned
         ):
-            raise ValueError("a release that a source serves which is none")
+            raise ValueError("a release refers to an unknown source")
         return cls(
             platforms=frozenset(map(Platform.parse, record.platforms.wanted)),
             explain=record.platforms.explain,
@@ -114,8 +114,8 @@ class Replayer:
             }
         except (InputError, ValueError, OverflowError, OSError) as error:
             raise InputError(
-                f"the evidence in {name} cannot be used: it says what no audit can have found",
-                hint="make it anew with “lockwarden bundle”, and bring the whole file over",
+                f"invalid evidence bundle {name}: its records are inconsistent",
+                hint="recreate the bundle with `lockwarden bundle` and copy the complete file",
             ) from error
         self._documents = bundle.documents
         self._given: dict[tuple[str, str, str, str], int] = {}
@@ -176,7 +176,7 @@ def _outcomes(heard: list[HeardRecord]) -> tuple[AnswerRecord | SourceError, ...
         elif record.error is not None and record.answer is None:
             outcomes.append(record.error.error())
     if not outcomes or len(outcomes) != len(heard):
-        raise ValueError("a question without an answer")
+        raise ValueError("a request has a missing or invalid response")
     return tuple(outcomes)
 
 
@@ -190,7 +190,7 @@ def _is_askable(text: str) -> bool:
 
 def _missing(url: str, stage: Stage) -> SourceError:
     return NoAnswerError(
-        f"the answer of {redacted(url)} is not in the evidence",
+        f"the response from {redacted(url)} is not in the evidence bundle",
         stage=stage,
         code=ProblemCode.NOT_IN_EVIDENCE,
         hint=_HINT,

@@ -43,7 +43,10 @@ def accept_calls(
         tree = tree_of(listed)
         revision = listed.resolution.revision if isinstance(listed.resolution, Resolved) else ""
         if reason := why_not_locked(listed, tree, revision):
-            raise InputError(f"{listed.call.path}:{listed.call.line} is not locked: " + reason, hint="leave it out")
+            raise InputError(
+                f"cannot lock the module at {listed.call.path}:{listed.call.line}: " + reason,
+                hint="deselect this module",
+            )
         files = tuple(sorted(tree.items())) if isinstance(tree, Mapping) else ()
         key = (listed.call.source, listed.call.version)
         entries.setdefault(

@@ -30,8 +30,8 @@ from lockwarden.core.workspace.context_finder import StandardsFinder
 from lockwarden.core.workspace.lock_files import Loaded
 
 _NOBODY: Final = Unresolved(
-    reason="nobody was asked, because of --offline",
-    hint=Hint("leave --offline out to have its source asked", Action.QUERY_MODULE_ONLINE),
+    reason="the source was not queried because of `--offline`",
+    hint=Hint("run without `--offline` to query the source", Action.QUERY_MODULE_ONLINE),
 )
 
 

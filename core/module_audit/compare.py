@@ -50,11 +50,11 @@ async def compare_copies(
 async def _comparison(listed: ListedCall, listing: ModuleListing, trees: PackageTrees) -> CopyComparison:
     resolution = listed.resolution
     if not isinstance(resolution, Resolved):
-        reason = "what its source means today is not known" if resolution is None else resolution.reason
+        reason = "the source has not been resolved" if resolution is None else resolution.reason
         return unknown_copy(reason)
     installed = await asyncio.to_thread(tree_of, listed)
     if not isinstance(installed, Mapping):
-        return unknown_copy(installed or "nothing is installed")
+        return unknown_copy(installed or "the module is not installed")
     package = await trees.fetch(listed, listing, resolution.revision, contents=False)
     if isinstance(package, Unresolved):
         return unknown_copy(package.reason)

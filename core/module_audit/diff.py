@@ -74,4 +74,4 @@ def _without_package(listed: ListedCall, entry: LockedModule) -> PackageTree:
         installed = None
     if installed is not None and not differences_of(dict(entry.files), installed.digests):
         return PackageTree(name=installed.name, files={**digests, **installed.files})
-    return PackageTree(name=f"{entry.revision}, by its digests", files=digests)
+    return PackageTree(name=f"{entry.revision}, digests only", files=digests)

@@ -29,14 +29,14 @@ def gettable(text: str) -> OciModuleSource:
     source = parse_module_source(text)
     if not isinstance(source, RemoteSource) or source.getter is not Getter.OCI:
         raise ModuleSourceError(
-            f"“{redacted_source(text)}” is not the source of a package in an OCI registry, and only those are got",
-            hint="write oci://REGISTRY/REPOSITORY?tag=TAG or ?digest=DIGEST",
+            f"cannot download “{redacted_source(text)}”: only OCI module sources are supported",
+            hint="use `oci://REGISTRY/REPOSITORY?tag=TAG` or `?digest=DIGEST`",
         )
     parsed = oci_source(source)
     if source.url.user is not None:
         raise ModuleSourceError(
-            f"“{redacted_source(text)}” holds a user name or a password, which the client does not heed",
-            hint="take it out, and write an oci_credentials block in the CLI configuration",
+            f"“{redacted_source(text)}” contains a username or password, which OpenTofu ignores",
+            hint="move the credentials to an `oci_credentials` block in the CLI configuration",
         )
     return parsed
 

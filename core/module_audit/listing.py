@@ -60,4 +60,6 @@ def _folder(path: str) -> Path:
             return candidate.parent
     except (OSError, ValueError):
         pass  # reported below
-    raise InputError(f"there is no folder “{path[:200]}”", hint="name the folder of a root module, with its .tf files")
+    raise InputError(
+        f"directory “{path[:200]}” not found", hint="pass the directory that contains the root module's .tf files"
+    )

@@ -104,7 +104,9 @@ def _found_in(ground: Ground, *, counts: bool) -> FoundLock:
 
 def _on_disk(path: Path) -> bytes | None:
     if path.parent.is_symlink():
-        problem = Diagnostic(message="its folder is a symbolic link", hint="make a folder of it; a link leads anywhere")
+        problem = Diagnostic(
+            message="the parent directory is a symlink", hint="replace the symlink with a real directory"
+        )
         raise ModuleLockError(path=MODULE_LOCK, diagnostics=(problem,))
     return read_own_file(path, name=MODULE_LOCK, limit=MAX_BYTES, error=ModuleLockError)
 
@@ -149,7 +151,7 @@ def tree_of(listed: ListedCall) -> Mapping[str, str] | str | None:
     try:
         return {name.decode(): digest.hex() for name, digest in digests}
     except UnicodeDecodeError:
-        return "the name of a file in it is not UTF-8"
+        return "a file name is not valid UTF-8"
 
 
 class Locking(Struct, frozen=True, kw_only=True):
@@ -194,6 +196,7 @@ def save_lock(found: FoundLock, data: bytes) -> None:
         directory.mkdir(exist_ok=True)
     except OSError as error:
         raise SaveError(
-            f"the folder {directory} cannot be made: {error.strerror}", hint="look at what is there"
+            f"cannot create directory {directory}: {error.strerror}",
+            hint="check the permissions, and that no file has this name",
         ) from error
     save_own_file(found.path, data, expected=None if found.lock is None else found.lock.data)

@@ -43,8 +43,8 @@ def wanted_calls(listings: Iterable[ModuleListing], addresses: Sequence[str]) ->
     for address, key in zip(addresses, keys, strict=True):
         if key not in available_keys:
             raise InputError(
-                f"there is no module call at “{address[:200]}”",
-                hint=Hint("lockwarden modules lists them with their names", Action.LIST_MODULES),
+                f"module call “{address[:200]}” not found",
+                hint=Hint("run `lockwarden modules` to list the module calls", Action.LIST_MODULES),
             )
     return tuple(call for call in calls if call.key in keys)
 
@@ -74,10 +74,10 @@ def pin_calls(calls: Iterable[ListedCall]) -> Pinnings:
 def _read(path: Path, named: str) -> bytes:
     """Read a file. Raises SaveError or OwnFileError for a symlink, and FileChangedError if it is missing."""
     if (link := link_on_the_way(path)) is not None:
-        raise SaveError(f"{link} is a symbolic link, and nothing is written through it", hint="name its target")
+        raise SaveError(f"refusing to write through symlink {link}", hint="pass the symlink's target instead")
     data = read_own_file(path, name=named, limit=Limits().file_bytes, error=OwnFileError)
     if data is None:
-        raise FileChangedError(f"{named} is gone", hint="read the configuration again")
+        raise FileChangedError(f"{named} no longer exists", hint="reload the configuration and try again")
     return data
 
 

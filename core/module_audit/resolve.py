@@ -59,7 +59,7 @@ async def resolve_modules(
     results = await _asked(unique_requests[:MAX_ASKED], options, runtime, told)
     for skipped in unique_requests[MAX_ASKED:]:
         results[skipped] = Unresolved(
-            reason=f"it is not asked: there are more than {MAX_ASKED} sources", hint="ask about fewer folders at a time"
+            reason=f"the run exceeds the limit of {MAX_ASKED} module sources", hint="check fewer directories at a time"
         )
     return tuple(
         replace(listing, calls=tuple(_with(call, requests.get(call), results) for call in listing.calls))
@@ -83,7 +83,7 @@ def _itself(source: RemoteSource, listed: ListedCall) -> Resolved | None:
     """Resolve a Git source whose `ref` is a full commit ID."""
     if listed.classified.pinning is not Pinning.IMMUTABLE or source.getter is not Getter.GIT or source.asks_bitbucket:
         return None
-    return Resolved(revision=source.url.first("ref").lower(), how="it names the commit itself; nobody was asked")
+    return Resolved(revision=source.url.first("ref").lower(), how="commit pinned in the source, not checked upstream")
 
 
 def _with(

@@ -131,8 +131,8 @@ def _all_below(tops: Iterable[str], open_repository: Callable[[Path], Repository
             count += 1
             if count > MAX_FOLDERS:
                 raise InputError(
-                    f"there are more than {MAX_FOLDERS} folders with configurations below {root}",
-                    hint="name fewer of them at a time",
+                    f"more than {MAX_FOLDERS} configuration directories found under {root}",
+                    hint="check fewer directories at a time",
                 )
             yield directory
 

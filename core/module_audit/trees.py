@@ -42,7 +42,7 @@ from lockwarden.core.values.oci_references import Digest
 
 MAX_FETCHED: Final = 100
 _SIDE_BY_SIDE: Final = 4
-_FEWER: Final = "look at fewer folders at a time"
+_FEWER: Final = "check fewer directories at a time"
 _COMMIT: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
 
 
@@ -73,15 +73,18 @@ class PackageTrees:
             return package
         if self._offline:
             return Unresolved(
-                reason="nobody was asked, because of --offline", hint=Hint("leave --offline out", Action.GO_ONLINE)
+                reason="the package was not downloaded because of `--offline`",
+                hint=Hint("run without `--offline`", Action.GO_ONLINE),
             )
         if not _fits(package.source, revision):
-            return Unresolved(reason=f"{revision} is no revision of such a source", hint=_ANEW)
+            return Unresolved(reason=f"{revision} is not a valid revision for this type of source", hint=_ANEW)
         key = (package, revision)
         async with self._locks.setdefault(key, asyncio.Lock()):
             if contents or key not in self._known:
                 if self._count >= MAX_FETCHED:
-                    return Unresolved(reason=f"more than {MAX_FETCHED} packages are not fetched", hint=_FEWER)
+                    return Unresolved(
+                        reason=f"the run exceeds the limit of {MAX_FETCHED} package downloads", hint=_FEWER
+                    )
                 self._count += 1
                 tree = await self._fetch(package, revision, contents=contents)
                 if contents:
@@ -120,14 +123,16 @@ class PackageTrees:
         expected = zh_of_digest(bytes.fromhex(Digest.parse(revision).value))
         digest = await digest_of_archive(self._network.http_with_netrc, self._store, package, wanted=expected)
         if digest != revision:
-            return Unresolved(reason=f"the archive is {digest} now, and {revision} cannot be had any more", hint=_LOOK)
+            return Unresolved(reason=f"the server now serves archive {digest} instead of {revision}", hint=_LOOK)
         if await self._store.unpack(expected, folder, kind=package.kind) is None:
             return Unresolved(reason="the archive was removed before it could be unpacked", hint="try again")
         return None
 
 
-_LOOK: Final = "whoever keeps the archive may have the earlier one"
-_ANEW: Final = Hint("remove the block from the module lock and lock again", Action.RELOCK_MODULE)
+_LOOK: Final = "ask the publisher for the earlier archive"
+_ANEW: Final = Hint(
+    "remove the entry from .lockwarden/modules.hcl, then run `lockwarden modules --lock`", Action.RELOCK_MODULE
+)
 
 
 def _tree(folder: Path, within: Sequence[str], revision: str, *, contents: bool) -> PackageTree:
@@ -136,7 +141,7 @@ def _tree(folder: Path, within: Sequence[str], revision: str, *, contents: bool)
     for subdirectory in within:
         top /= module_folder(top, subdirectory)
         if not Path(os.path.realpath(top)).is_relative_to(os.path.realpath(folder)):
-            raise ArchiveError("a link in it leads out of it", code=ArchiveFault.LEAVING_LINK)
+            raise ArchiveError("a symlink points outside the package", code=ArchiveFault.LEAVING_LINK)
     return tree_in(top, name=revision, contents=contents)
 
 
@@ -165,8 +170,8 @@ def _location_of(listed: ListedCall, listing: ModuleListing) -> PackageLocation 
                 return PackageLocation(source=request.whole)
             case GitRepository() | ArchiveUrl():
                 return PackageLocation(source=request)
-    reason = resolution.reason if isinstance(resolution, Unresolved) else "nobody was asked"
-    return Unresolved(reason=f"where its package lies is not known: {reason}", hint="ask again what its source means")
+    reason = resolution.reason if isinstance(resolution, Unresolved) else "the source has not been resolved"
+    return Unresolved(reason=f"cannot locate the package: {reason}", hint="resolve the module source again")
 
 
 @asynccontextmanager

@@ -45,7 +45,7 @@ def _odd_keys(document: Any) -> Iterator[str]:
         for target in _list(version.get("targets")):
             yield from _odd(target, TARGET_KEYS, "a target")
     for error in _list(document.get("versions_errors")):
-        yield from _odd(error, ERROR_KEYS, "an error of a version")
+        yield from _odd(error, ERROR_KEYS, "a `versions_errors` entry")
 
 
 def _list(value: Any) -> Sequence[Any]:
@@ -56,12 +56,8 @@ def _odd(value: Mapping[str, Any], known: Sequence[str], what: str) -> Iterator[
     names = list(value)
     for name in names:
         if name not in known:
-            kind = (
-                "in another case than the registry's"
-                if name.casefold() in known
-                else "which the registry does not know"
-            )
-            yield f"{what} has a key “{name[:80]}”, {kind}"
+            kind = "a wrongly capitalised" if name.casefold() in known else "an unknown"
+            yield f"{what} has {kind} key “{name[:80]}”"
     ordered = [name for name in names if name in known]
     if ordered != sorted(ordered, key=known.index):
-        yield f"{what} has its keys in another order than the registry writes"
+        yield f"{what} has keys in a non-standard order"

@@ -28,7 +28,7 @@ ARCHITECTURES: Final = ("386", "amd64", "arm", "arm64")
 PROTOCOLS: Final = frozenset({"1.0", "1.0.0", "4.0", "5.0", "6.0"})
 _SHASUM_DIGITS: Final = 64
 _DISCOVERED: Final = re.compile(r"(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(\.\d{1,9})?Z\Z")
-_BUMP: Final = "have the registry index the version anew, or correct the file by hand"
+_BUMP: Final = "re-index this version in the registry, or fix the file by hand"
 
 
 class MetadataFile:
@@ -46,7 +46,10 @@ class MetadataFile:
         versions = self.metadata.listed
         if not versions:
             yield MetadataFinding(
-                code=ProblemCode.METADATA_RULE, severity=Severity.ERROR, message="it has no version", hint=_BUMP
+                code=ProblemCode.METADATA_RULE,
+                severity=Severity.ERROR,
+                message="the file lists no versions",
+                hint=_BUMP,
             )
         yield from self._order()
         yield from self._coverage()
@@ -72,7 +75,7 @@ class MetadataFile:
                 yield MetadataFinding(
                     code=ProblemCode.METADATA_ORDER,
                     severity=Severity.WARNING,
-                    message=f"version {after} stands below {before}, and the newest comes first",
+                    message=f"version {after} is listed after {before}, but the newest version should come first",
                     version=version_index + 1,
                 )
                 return
@@ -90,20 +93,21 @@ class MetadataFile:
         detail = ""
         if 1 < trailing_unfilled < len(coverage):
             detail = (
-                f"; none is from {versions[-trailing_unfilled].version} down, as where a backfill ended at a version"
+                f". None is filled in from {versions[-trailing_unfilled].version} downwards, which suggests an unfinished "
+                "backfill"
             )
         yield MetadataFinding(
             code=ProblemCode.METADATA_UNFILLED,
             severity=Severity.WARNING,
-            message=f"of {len(versions)} versions {counts['unfilled']} have no h1 and size, {counts['partial']} have"
-            f" some{detail}",
-            hint="lockwarden registry backfill fills them in; until then OpenTofu from 1.12 on does not install them",
+            message=f"h1 hashes and sizes are missing for {counts['unfilled']} of {len(versions)} versions and "
+            f"incomplete for {counts['partial']}{detail}",
+            hint="run `lockwarden registry backfill` so that OpenTofu 1.12 and later can install these versions",
         )
 
     def _of_version(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         name = version.version
         if version.parsed is None or not re.match(r"\d+\.\d+\.\d+", name):
-            yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"“{name}” is no semantic version", _BUMP)
+            yield (ProblemCode.METADATA_RULE, Severity.ERROR, f"“{name}” is not a semantic version", _BUMP)
         for protocol in version.protocols or ():
             if protocol not in PROTOCOLS:
                 yield (
@@ -122,12 +126,12 @@ class MetadataFile:
     def _platforms(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         platforms = [package.platform for package in version.packages]
         for platform in _twice(platforms):
-            message = f"{version.version} has {platform} twice"
+            message = f"{version.version} lists {platform} more than once"
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
         ranks = [_place(package) for package in version.packages]
         supported = [rank for rank in ranks if rank is not None]
         if supported != sorted(supported):
-            message = f"the targets of {version.version} stand in another order than the registry writes"
+            message = f"the targets of {version.version} are not in the registry's standard order"
             yield (ProblemCode.METADATA_ORDER, Severity.WARNING, message, "")
 
     def _discovered(self, version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
@@ -140,16 +144,16 @@ class MetadataFile:
         except ValueError:
             timestamp = None
         if timestamp is None or timestamp > self.now:
-            reason = "is no time in UTC" if timestamp is None else "lies ahead"
-            message = f"{version.version} was discovered at “{text}”, which {reason}"
+            reason = "is not a valid UTC timestamp" if timestamp is None else "is in the future"
+            message = f"{version.version}: `discovered` value “{text}” {reason}"
             yield (ProblemCode.METADATA_DISCOVERED, Severity.WARNING, message, "")
 
     def _of_target(self, version: MetadataVersion, target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
         if _place(target) is None:
-            message = "the registry indexes no such platform"
+            message = "the registry does not support this platform"
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
         if not target.filename or not target.download_url.endswith(f"/{target.filename}"):
-            message = "its URL does not end with its file name"
+            message = "`download_url` does not end with `filename`"
             yield (ProblemCode.METADATA_RULE, Severity.ERROR, message, _BUMP)
         yield from self._names(version, target)
         yield from _hash_fields(target)
@@ -158,7 +162,7 @@ class MetadataFile:
         stem, suffix = f"terraform-provider-{self.name}_", f"_{target.platform}.zip"
         expected = {f"{stem}{prefix}{version.version}{suffix}".lower() for prefix in ("", "v")}
         if target.filename.lower() not in expected:
-            message = f"its file “{target.filename[:120]}” is not named like this provider, version and platform"
+            message = f"file name “{target.filename[:120]}” does not match this provider, version and platform"
             yield (ProblemCode.METADATA_PATH, Severity.WARNING, message, "")
         parts = urlsplit_or_none(target.download_url)
         if parts is None or parts.netloc.lower() != "github.com":
@@ -166,8 +170,13 @@ class MetadataFile:
         owner = "opentofu" if self.namespace.lower() == "hashicorp" else self.namespace.lower()
         repository = f"/{owner}/terraform-provider-{self.name}/".lower()
         if not parts.path.lower().startswith(repository):
-            message = f"its URL leads to another repository than {repository.strip('/')}"
-            yield (ProblemCode.METADATA_PATH, Severity.WARNING, message, "find out where it was moved, and why")
+            message = f"`download_url` is outside the expected repository, {repository.strip('/')}"
+            yield (
+                ProblemCode.METADATA_PATH,
+                Severity.WARNING,
+                message,
+                "confirm that the provider has moved to that repository",
+            )
 
 
 def listed_findings(metadata: ProviderMetadata, blacklisted: Iterable[str]) -> Iterator[MetadataFinding]:
@@ -181,15 +190,15 @@ def listed_findings(metadata: ProviderMetadata, blacklisted: Iterable[str]) -> I
         yield MetadataFinding(
             code=ProblemCode.METADATA_LISTED,
             severity=Severity.NOTE,
-            message=f"{version} is there, and still among the versions that failed",
+            message=f"{version} is published but is still listed in `versions_errors`",
             version=indexes[version],
         )
     for version in sorted(set(blacklisted) & set(indexes)):
         yield MetadataFinding(
             code=ProblemCode.METADATA_LISTED,
             severity=Severity.WARNING,
-            message=f"{version} is on the list of versions that must not be added, and is given out",
-            hint="that list only stops adding; take the version out by hand if nobody should install it",
+            message=f"{version} is blacklisted but is still published",
+            hint="remove the version by hand if it should not be installed. The blacklist only blocks new entries",
             version=indexes[version],
         )
 
@@ -199,30 +208,31 @@ def form_findings(odd: Sequence[str], *, canonical: bool) -> Iterator[MetadataFi
         yield MetadataFinding(
             code=ProblemCode.METADATA_FORM,
             severity=Severity.WARNING,
-            message="its bytes are not those that the registry's tools would write for it",
-            hint="a tool that writes the whole file changes more than it means to; a backfill edits it as text",
+            message="the file is not in the registry's canonical JSON format",
+            hint="reformat it in a separate commit to keep later diffs small. A backfill preserves the current "
+            "formatting",
         )
     for message in odd:
         yield MetadataFinding(code=ProblemCode.METADATA_FORM, severity=Severity.WARNING, message=message)
 
 
 def _hash_fields(target: Target) -> Iterator[tuple[ProblemCode, Severity, str, str]]:
-    hint = "compute it again from the package"
+    hint = "recompute the value from the package"
     if not Hash(f"{ZH}:{target.shasum}").usable:
         expected = "64 characters" if len(target.shasum) != _SHASUM_DIGITS else "lower-case hexadecimal digits"
-        message = f"its shasum is not {expected}, so the clients refuse every package"
+        message = f"`shasum` is not {expected}, so `init` rejects the package"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, _BUMP)
     if target.shasum == EMPTY_DIGEST or target.h1 == EMPTY_H1:
-        message = "its hash is that of no content at all, as of a file that was missing"
+        message = "the hash is that of empty content, which suggests that a missing file was hashed"
         yield (ProblemCode.METADATA_EMPTY, Severity.ERROR, message, hint)
     if target.h1 and not (target.h1.startswith(f"{H1}:") and Hash(target.h1).usable):
-        message = f"its h1 “{target.h1[:80]}” is none, so it can never match"
+        message = f"“{target.h1[:80]}” is not a valid h1 hash and can never match"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
     if (target.size or 0) < 0:
-        yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"its size is {target.size}", hint)
+        yield (ProblemCode.METADATA_HASH, Severity.ERROR, f"invalid size {target.size}", hint)
     if target.half_filled:
         present, missing = ("h1", "size") if target.h1 else ("size", "h1")
-        message = f"it has {'an' if target.h1 else 'a'} {present} and no {missing}"
+        message = f"`{present}` is set but `{missing}` is missing"
         yield (ProblemCode.METADATA_HASH, Severity.ERROR, message, hint)
 
 
@@ -232,8 +242,8 @@ def _repeated(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity,
         ("h1", [package.h1 for package in version.packages]),
     ):
         for value in _twice([digest for digest in values if digest]):
-            message = f"two targets of {version.version} have the {field_name} {value[:80]}"
-            hint = "clients may crash over it; find out which platform the package is for"
+            message = f"two targets of {version.version} have the same {field_name}, {value[:80]}"
+            hint = "correct the target with the wrong package. Duplicates can crash Terraform and OpenTofu"
             yield (ProblemCode.METADATA_REPEATED, Severity.ERROR, message, hint)
 
 
@@ -241,11 +251,14 @@ def _folders(version: MetadataVersion) -> Iterator[tuple[ProblemCode, Severity, 
     urls = [*(package.download_url for package in version.packages), version.shasums_url, version.shasums_signature_url]
     directories = list(dict.fromkeys(url.rpartition("/")[0] for url in urls if url))
     if len(directories) > 1:
-        message = f"the URLs of {version.version} lead to {len(directories)} folders, as {directories[1][:200]}"
-        yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "a release lies in one folder")
+        message = (
+            f"the URLs of {version.version} point to {len(directories)} different directories, including "
+            f"{directories[1][:200]}"
+        )
+        yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "check that all URLs belong to this release")
     elif directories and version.version not in directories[0]:
-        message = f"the URLs of {version.version} do not name the version: {directories[0][:200]}"
-        yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "look whether it is another release")
+        message = f"the URLs of {version.version} do not contain the version number: {directories[0][:200]}"
+        yield (ProblemCode.METADATA_RELEASE, Severity.WARNING, message, "check that all URLs belong to this release")
 
 
 def _place(target: Target) -> tuple[int, int] | None:

@@ -39,8 +39,8 @@ class AcrossFiles:
             yield MetadataFinding(
                 code=ProblemCode.METADATA_TWIN,
                 severity=Severity.ERROR,
-                message=f"its path is that of {other} but for the case, and published paths are in lower case",
-                hint="one of the two is never seen; find out which, and remove it",
+                message=f"this path differs from {other} only in case, so only one of them is published",
+                hint="remove the file that is not being published",
             )
         for version_index, version in enumerate(metadata.listed):
             for target_index, target in enumerate(version.packages):
@@ -48,19 +48,19 @@ class AcrossFiles:
                     yield MetadataFinding(
                         code=ProblemCode.METADATA_CONTRADICTION,
                         severity=Severity.ERROR,
-                        message=f"{version.version} {target.platform}: {description} than in {self._files[earlier_index]}",
-                        hint="at most one of them is right: compute it again from the package",
+                        message=f"{version.version} {target.platform}: {description} in {self._files[earlier_index]}",
+                        hint="recompute the value from the package and correct the wrong entry",
                         version=version_index,
                         target=target_index,
                     )
 
     def _differing(self, target: Target, where: tuple[int, int, int]) -> Iterator[tuple[str, int]]:
         url, zh = _short(target.download_url), _short(target.shasum)
-        checks = [("its URL has another shasum", self._zh_of_url, url, zh)]
+        checks = [("the same URL has a different shasum", self._zh_of_url, url, zh)]
         if target.h1:
-            checks.append(("its shasum has another h1", self._h1_of_zh, zh, _short(target.h1)))
+            checks.append(("the same shasum has a different h1", self._h1_of_zh, zh, _short(target.h1)))
         if target.size:
-            checks.append(("its shasum has another size", self._size_of_zh, zh, _short(str(target.size))))
+            checks.append(("the same shasum has a different size", self._size_of_zh, zh, _short(str(target.size))))
         for description, index, key, value in checks:
             seen = index.setdefault(key, (value, *where))
             if seen[0] != value:

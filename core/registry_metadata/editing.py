@@ -46,8 +46,8 @@ def filled(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool 
     canonical = is_canonical(data)
     if every_target and not canonical:
         raise MetadataEditError(
-            f"{path} is not in the form that the registry's tools write, so it cannot be written in that form",
-            hint="fill it without --mode canonical: then the rest of it stays as it is",
+            f"cannot use `--mode canonical`: {path} is not in the registry's canonical format",
+            hint="omit `--mode canonical` to preserve the file's formatting",
         )
     pending = {(fill.version, fill.target): fill for fill in fills}
     edits: list[_Edit] = []
@@ -57,7 +57,7 @@ def filled(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool 
             if fill is not None or every_target:
                 edits += _edits(data, target, fill, path)
     if pending:
-        raise MetadataEditError(f"{path} has no target for {len(pending)} of the values that were to be filled in")
+        raise MetadataEditError(f"{path} has no matching target for {len(pending)} of the new values")
     updated = _applied(data, edits)
     _check(data, updated, fills, path, canonical=canonical)
     return updated
@@ -66,23 +66,23 @@ def filled(data: bytes, fills: Sequence[Fill], *, path: str, every_target: bool 
 def _edits(data: bytes, target: TargetSpans, fill: Fill | None, path: str) -> Iterator[_Edit]:
     members = target.members
     if fill is not None and (fill.h1 == EMPTY_H1 or not Hash(fill.h1).usable or fill.size <= 0):
-        raise MetadataEditError(f"{path}:{target.line}: nothing that is no value of a package is filled in")
+        raise MetadataEditError(f"{path}:{target.line}: refusing to write an invalid h1 hash or size")
     h1 = b'""' if fill is None else msgspec.json.encode(fill.h1)
     size = b"0" if fill is None else b"%d" % fill.size
     shasum = members.get("shasum")
     if shasum is None:
-        raise MetadataEditError(f"{path}:{target.line}: the target has no shasum to fill anything in for")
+        raise MetadataEditError(f"{path}:{target.line}: the target has no `shasum`")
     after = shasum
     missing: list[tuple[bytes, bytes]] = []
     if (member := members.get("h1")) is not None:
         after = member
         if fill is not None:
-            yield from _replaced(data, member, h1, _UNFILLED_H1, f"{path}:{target.line}: its h1")
+            yield from _replaced(data, member, h1, _UNFILLED_H1, f"{path}:{target.line}: `h1`")
     else:
         missing.append((b'"h1"', h1))
     if (member := members.get("size")) is not None:
         if fill is not None:
-            yield from _replaced(data, member, size, _UNFILLED_SIZE, f"{path}:{target.line}: its size")
+            yield from _replaced(data, member, size, _UNFILLED_SIZE, f"{path}:{target.line}: `size`")
     else:
         missing.append((b'"size"', size))
     if missing:
@@ -94,7 +94,7 @@ def _replaced(data: bytes, member: Member, value: bytes, unfilled: frozenset[byt
     if existing == value:
         return
     if existing not in unfilled:
-        raise MetadataEditError(f"{what} is filled already, with another value; nothing is ever replaced")
+        raise MetadataEditError(f"{what} already has a different value and was not overwritten")
     yield _Edit(member.value, member.end, value)
 
 
@@ -119,9 +119,9 @@ def _check(old: bytes, new: bytes, fills: Sequence[Fill], path: str, *, canonica
     for position, target in _targets(after):
         fill = expected.get(position)
         if fill is not None and (target.get("h1"), target.get("size")) != (fill.h1, fill.size):
-            raise MetadataEditError(f"{path} would not say what was to be filled in")
+            raise MetadataEditError(f"cannot edit {path}: the result would not contain the new values")
     if _without(before, expected) != _without(after, expected) or (canonical and not is_canonical(new)):
-        raise MetadataEditError(f"{path} would say more than what was to be filled in")
+        raise MetadataEditError(f"cannot edit {path}: the result would contain unintended changes")
 
 
 def _targets(document: Any) -> Iterator[tuple[tuple[int, int], dict[str, Any]]]:

@@ -111,14 +111,14 @@ class JournalLine(Struct, frozen=True, kw_only=True):
     def flaw(self) -> str:
         """Why the line is invalid, or an empty string."""
         if self.key != package_key(self.url, self.zh_expected):
-            return "its key is not that of its URL and digest"
+            return "the key does not match the URL and checksum"
         if not self.has_evidence:
             return ""
         if self.zh != self.zh_expected or not Hash(f"{ZH}:{self.zh}").usable or self.zh == EMPTY_DIGEST:
-            return "its bytes are not those that were expected"
+            return "the recorded checksum is invalid or differs from the expected one"
         if self.size <= 0 or not (self.h1_archive.startswith(f"{H1}:") and Hash(self.h1_archive).usable):
-            return "it lacks a size or an h1"
-        return "its package is empty" if self.h1_archive == EMPTY_H1 else ""
+            return "the size or h1 hash is missing or invalid"
+        return "the package is empty" if self.h1_archive == EMPTY_H1 else ""
 
 
 def written(line: JournalLine) -> bytes:
@@ -141,7 +141,7 @@ def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
         try:
             line = _READER.decode(text)
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
-            raise _damaged(name, number, f"it is no line of a journal: {error}") from error
+            raise _damaged(name, number, f"cannot parse the line: {error}") from error
         if line.flaw:
             raise _damaged(name, number, line.flaw)
         lines.append(line)
@@ -150,8 +150,8 @@ def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
 
 def _damaged(name: str, number: int, why: str) -> MetadataError:
     return MetadataError(
-        f"{name}:{number}: the journal is damaged here: {why}",
-        hint="take the line out if you know what wrote it, or begin a new journal; nothing was written",
+        f"{name}:{number}: corrupt journal entry: {why}",
+        hint="delete the line if you know what wrote it, or start a new journal. Nothing was written",
     )
 
 
@@ -177,14 +177,14 @@ def merged(journals: Mapping[str, Iterable[JournalLine]]) -> dict[str, JournalLi
 
 
 def _contradiction(name_before: str, before: JournalLine, name: str, line: JournalLine) -> MetadataError:
-    subject = line.url if line.url == before.url else f"the bytes of {before.url} and {line.url}, which are the same"
+    subject = line.url if line.url == before.url else f"the identical packages at {before.url} and {line.url}"
     return MetadataError(
-        f"{name_before} and {name} contradict each other about {subject}: {_told(before)}; {_told(line)}",
-        hint="compute it on a third machine, find out which of the two was wrong, and do anew all that it did; nothing"
-        " was written",
+        f"{name_before} and {name} have conflicting results for {subject}: {_told(before)}; {_told(line)}",
+        hint="hash the package on a third machine, then redo all work from the machine that was wrong. Nothing "
+        "was written",
     )
 
 
 def _told(line: JournalLine) -> str:
     worker = f" by {line.worker}" if line.worker else ""
-    return f"{line.h1_archive} and {line.size} bytes{worker}, {line.finished or 'at no time'}"
+    return f"{line.h1_archive} and {line.size} bytes{worker}, {line.finished or 'time unknown'}"

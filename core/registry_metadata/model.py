@@ -114,7 +114,7 @@ _READER: Final = msgspec.json.Decoder(ProviderMetadata)
 def read_metadata(data: bytes, path: str) -> ProviderMetadata:
     """Parse a metadata file. Raises MetadataError, mentioning `path`."""
     if len(data) > MAX_SIZE:
-        raise MetadataError(f"{path} has {len(data)} bytes, the limit is {MAX_SIZE}")
+        raise MetadataError(f"{path} is too large: {len(data)} bytes (limit: {MAX_SIZE})")
     try:
         return _READER.decode(data)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:

@@ -166,12 +166,12 @@ class Planner:
 
     def _refusal(self, target: Target) -> str:
         if target.zh is None:
-            return "its shasum is none that a package could have"
+            return "the shasum is invalid"
         parts = urlsplit_or_none(target.download_url)
         if parts is None or parts.scheme != "https" or not parts.hostname:
-            return "its URL is no https URL"
+            return "the URL is not a valid HTTPS URL"
         if self._hosts and host_of_url(target.download_url) not in self._hosts:
-            return "its host is not among those that may be asked"
+            return "the host is not allowed"
         return ""
 
     def plan(self) -> Plan:

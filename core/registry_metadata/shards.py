@@ -24,4 +24,6 @@ def read_shard(text: str) -> Shard:
         shard = Shard(int(number), int(total))
         if 1 <= shard.number <= shard.of:
             return shard
-    raise InputError(f"--shard: “{text}” is not NUMBER/OF", hint="such as 1/4, 2/4, 3/4 and 4/4 on four machines")
+    raise InputError(
+        f"invalid `--shard` value “{text}”: expected NUMBER/TOTAL", hint="for four machines, use 1/4, 2/4, 3/4 and 4/4"
+    )

@@ -103,14 +103,13 @@ class _Scanner:
             name = str(msgspec.json.decode(token))
             start, after = self._start, self._at
             folded = name.casefold()  # matches Go, which folds U+017F to "s"
-            ambiguity = "stands twice in one object" if folded in names else ""
+            ambiguity = "appears twice in one object" if folded in names else ""
             if not ambiguity and folded in known and name not in known:
-                ambiguity = f"is “{folded}” to the registry's tools, which mind no case"
+                ambiguity = f"is read as “{folded}” by the registry's case-insensitive tools"
             if ambiguity:
                 raise MetadataError(
-                    f"{self._path}:{self._line_at(start)}: “{name[:80]}” {ambiguity}, so readers may differ in what it"
-                    " says",
-                    hint="have whoever wrote the file correct it; nothing is written into it",
+                    f"{self._path}:{self._line_at(start)}: ambiguous key: “{name[:80]}” {ambiguity}",
+                    hint="rename or remove the key. The file was not modified",
                 )
             names.add(folded)
             self._next()
@@ -138,7 +137,7 @@ class _Scanner:
     def _next(self) -> bytes:
         match = _TOKEN.match(self._data, self._at)
         if match is None:
-            raise MetadataError(f"{self._path} ends within an object")
+            raise MetadataError(f"{self._path}: unexpected end of file")
         self._start, self._at = match.span(1)
         return match[1]
 

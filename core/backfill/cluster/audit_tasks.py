@@ -106,22 +106,23 @@ def package_of(answer: bytes, asked: AskedPackage) -> KnownPackage:
         response = _ANSWER.decode(answer)
         package = None if response.package is None else response.package.known()
     except (msgspec.MsgspecError, RecursionError, TypeError, ValueError, OverflowError) as error:
-        raise _unbelievable(f"it is no answer about a package: {error}") from error
+        raise _unbelievable(f"malformed data: {error}") from error
     if response.asked != asked:
-        raise _unbelievable("it is about another package")
+        raise _unbelievable("it describes a different package")
     failure = response.failure
     if failure is not None and response.package is None:
         raise failure.error()
     if package is None or failure is not None:
-        raise _unbelievable("it contradicts itself")
+        raise _unbelievable("expected either a package or an error")
     claimed = () if package.facts is None else (package.facts.h1_archive, package.facts.h1_directory)
     if package.size < 0 or not all(hash_ is None or Hash(hash_.text).usable for hash_ in (package.zh, *claimed)):
-        raise _unbelievable("it has a hash or a size that no package could have")
+        raise _unbelievable("invalid hash or size")
     return replace(package, computed_on=None, givers={})
 
 
 def _unbelievable(why: str) -> ToolError:
     return ToolError(
-        f"a worker gave an answer that cannot be believed: {why}",
-        hint="see that lockwarden has the same version on all workers, and who else can reach the scheduler",
+        f"invalid response from a worker: {why}",
+        hint="check that all workers run the same Lockwarden version and that only trusted hosts can reach the "
+        "scheduler",
     )

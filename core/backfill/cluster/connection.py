@@ -81,8 +81,8 @@ async def _opened(
         import distributed as installed
     except ImportError as error:
         raise ToolError(
-            "a run on several workers needs Dask's “distributed”, which is not installed",
-            hint="install lockwarden with its extra “cluster”: pip install './lockwarden[cluster]' for a checkout",
+            "multiple workers require Dask's `distributed` package, which is not installed",
+            hint="install the `cluster` extra, for example `pip install './lockwarden[cluster]'` from a checkout",
         ) from error
     distributed: Any = installed  # mostly untyped
     logging.getLogger("distributed").setLevel(logging.CRITICAL)
@@ -132,8 +132,8 @@ async def _local_cluster(distributed: Any, workers: int, scratch: str, *, thread
         )
     except Exception as error:  # distributed propagates process and transport errors
         raise ToolError(
-            f"the {workers} workers on this machine cannot be started: {str(error) or type(error).__name__}",
-            hint="try with fewer, or without --workers",
+            f"cannot start {workers} local workers: {str(error) or type(error).__name__}",
+            hint="lower `--workers`, or omit it",
         ) from error
     try:
         yield cluster
@@ -148,9 +148,9 @@ async def _connected(distributed: Any, place: Any) -> AsyncIterator[Any]:
         client = await distributed.Client(place, asynchronous=True, set_as_default=False, timeout="5s")
     except Exception as error:  # distributed propagates transport errors
         raise ToolError(
-            f"no scheduler can be spoken to at {place}: {str(error) or type(error).__name__}",
-            hint="name the address that “dask scheduler” tells, such as tcp://10.0.0.5:8786; it has to have the same"
-            f" version of distributed, {distributed.__version__}",
+            f"cannot connect to the scheduler at {place}: {str(error) or type(error).__name__}",
+            hint="use the address printed by `dask scheduler`, such as tcp://10.0.0.5:8786. The scheduler must "
+            f"run distributed {distributed.__version__}",
         ) from error
     try:
         yield client
@@ -163,15 +163,15 @@ async def _same_versions(client: Any, tasks: ClusterTasks, own: str) -> None:
     deadline = asyncio.get_running_loop().time() + _PATIENCE
     while not await alive_workers(client):
         if asyncio.get_running_loop().time() > deadline:
-            raise ToolError("the scheduler has no workers", hint="start some with “dask worker ADDRESS”")
+            raise ToolError("the scheduler has no workers", hint="start a worker with `dask worker ADDRESS`")
         await asyncio.sleep(0.1)
     versions: Any = await client.get_versions()
     for name, node_info in {"the scheduler": versions["scheduler"], **versions["workers"]}.items():
         version = node_info["packages"]["distributed"] if node_info else own
         if version != own:
             raise ToolError(
-                f"{name} has distributed {version}, and this machine {own}",
-                hint="install the same version everywhere; different ones may misunderstand each other",
+                f"version mismatch: {name} has distributed {version}, but this machine has {own}",
+                hint=f"install distributed {own} on the scheduler and every worker",
             )
     try:
         installed: Any = await client.run(tasks.versions)
@@ -183,8 +183,8 @@ async def _same_versions(client: Any, tasks: ClusterTasks, own: str) -> None:
     for name, (version, _) in installed.items():
         if version != __version__:
             raise ToolError(
-                f"the worker {name} has lockwarden {version}, and this machine {__version__}",
-                hint="install the same version everywhere, so that all say the same of the same bytes",
+                f"version mismatch: worker {name} has lockwarden {version}, but this machine has {__version__}",
+                hint=f"install lockwarden {__version__} on every worker",
             )
 
 

@@ -172,16 +172,16 @@ def _checked(batch: _Batch, answer: bytes) -> tuple[JournalLine, ...]:
     try:
         lines = lines_of(answer)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, TypeError) as error:
-        raise ToolError(f"a worker gave something that is no line of a journal: {error}") from error
+        raise ToolError(f"a worker returned malformed journal entries: {error}") from error
     pending = {planned_package.key: planned_package for planned_package in batch.packages}
     for line in lines:
         package = pending.pop(line.key, None)
-        reason = "nobody asked for it" if package is None or package.shasum != line.zh_expected else line.flaw
+        reason = "the package was not requested" if package is None or package.shasum != line.zh_expected else line.flaw
         if reason:
             raise ToolError(
-                f"the worker {line.worker} gave a line for {line.url} that cannot be believed: {reason}",
-                hint="look at that machine; nothing of the batch was taken",
+                f"worker {line.worker} returned an invalid result for {line.url}: {reason}",
+                hint="inspect that worker. The whole batch was discarded",
             )
     if pending:
-        raise ToolError(f"a worker gave {len(lines)} lines for {len(batch.packages)} packages")
+        raise ToolError(f"a worker returned {len(lines)} results for {len(batch.packages)} packages")
     return lines

@@ -10,7 +10,7 @@ from lockwarden.core.values.errors import ToolError
 
 LOOK: Final = 1.0
 _ALONE: Final = 60.0
-GO_ON: Final = "what is known so far is kept; go on with the same command when the cluster is well"
+GO_ON: Final = "progress was saved. Run the same command again when the cluster is healthy"
 
 
 class Seats:
@@ -36,7 +36,7 @@ class Seats:
         if self._alive:
             self._seen = now
         elif now - self._seen >= _ALONE:
-            raise ToolError(f"all workers of the cluster have been gone for {now - self._seen:.0f} seconds", hint=GO_ON)
+            raise ToolError(f"the cluster has had no workers for {now - self._seen:.0f} seconds", hint=GO_ON)
         remaining = [worker for worker in self.taken if worker in self._alive]
         spare = sorted(self._alive - set(remaining))[: self.count - len(remaining)]
         self.taken = tuple(sorted((*remaining, *spare)))
@@ -49,7 +49,7 @@ async def alive_workers(client: Any) -> frozenset[str]:
         identity: Any = await client.scheduler.identity()
     except Exception as error:  # distributed propagates transport errors
         raise ToolError(
-            f"the scheduler does not answer any more: {str(error) or type(error).__name__}", hint=GO_ON
+            f"lost the connection to the scheduler: {str(error) or type(error).__name__}", hint=GO_ON
         ) from error
     return frozenset(identity["workers"])
 
@@ -60,12 +60,12 @@ def killed_workers(error: BaseException) -> bool:
 
 def not_done(error: BaseException) -> ToolError:
     """Build the error for a failure caused by the cluster or a bug, not by a package."""
-    return ToolError(f"the cluster did not do its work: {type(error).__name__}: {error}", hint=GO_ON)
+    return ToolError(f"a cluster task failed: {type(error).__name__}: {error}", hint=GO_ON)
 
 
 def deadly(url: str) -> ToolError:
     """Build the error for a package that repeatedly crashes workers."""
     return ToolError(
-        f"each worker that looks at {url} dies",
-        hint="look into the workers' logs, perhaps they have too little memory; then go on with the same command",
+        f"workers keep crashing while processing {url}",
+        hint="check the worker logs for out-of-memory errors, then run the same command to resume",
     )

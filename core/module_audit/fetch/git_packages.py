@@ -25,7 +25,7 @@ from lockwarden.core.values.errors import GitError, ToolError
 _BOUNDS: Final = git_bounds(seconds=120.0, output_bytes=32 * 1024 * 1024)
 _MAX_FILES: Final = 50_000
 _MAX_SIZE: Final = 1024 * 1024 * 1024
-_HINT: Final = "look at the repository with git itself"
+_HINT: Final = "inspect the repository with `git clone`"
 _OURS: Final = ("core.hooksPath=/dev/null", "core.fsmonitor=false", "core.symlinks=true", "gc.auto=0")
 _ALL: Final = ("+refs/heads/*:refs/fetched/heads/*", "+refs/tags/*:refs/fetched/tags/*")
 _LFS: Final = b"version https://git-lfs.github.com/spec/"
@@ -62,7 +62,7 @@ class GitPackages:
         if checkout.exit_code != 0:
             return _failed(checkout, operation)
         if any(_is_pointer(folder, path) for _, _, path in _entries(listing.printed)):
-            return Unresolved(reason="it keeps files in git LFS, which are not fetched", hint=_HINT)
+            return Unresolved(reason="the repository uses Git LFS, which is not supported", hint=_HINT)
         return None
 
     def _fetched(self, repository: GitRepository, commit: str, folder: Path, doing: str) -> Unresolved | None:
@@ -76,9 +76,7 @@ class GitPackages:
             if lookup.exit_code == 0:
                 return None
         if result is not None and result.exit_code == 0:
-            return Unresolved(
-                reason=f"the repository does not have the commit {commit} any more", hint=_HINT, absent=True
-            )
+            return Unresolved(reason=f"commit {commit} is no longer in the repository", hint=_HINT, absent=True)
         return None if result is None else _failed(result, doing)
 
     def _alone(self, folder: Path, *arguments: str, doing: str) -> GitOutput:
@@ -120,13 +118,13 @@ def _too_much(listing: bytes) -> str:
     files = size = 0
     for mode, length, path in _entries(listing):
         if mode == b"160000":
-            return "it has submodules, which are not fetched"
+            return "the repository has submodules, which are not supported"
         if path.count(b"/") > MOST_FOLDERS:
-            return f"it has more than {MOST_FOLDERS} folders within each other"
+            return f"the repository nests directories more than {MOST_FOLDERS} levels deep"
         files += 1
         size += length
     if files > _MAX_FILES or size > _MAX_SIZE:
-        return f"it has more than {_MAX_FILES} files or {_MAX_SIZE} bytes"
+        return f"the repository exceeds the limit of {_MAX_FILES} files or {_MAX_SIZE} bytes"
     return ""
 
 

@@ -41,7 +41,7 @@ _KEPT: Final = (
 _SSH: Final = "ssh -o BatchMode=yes -o StrictHostKeyChecking=yes"
 _SETTINGS: Final = ("core.askPass=", "core.pager=cat", "http.followRedirects=initial")
 _BOUNDS: Final = git_bounds(seconds=30.0, output_bytes=1024 * 1024)
-_HINT: Final = "try git ls-remote with the same address; it may need credentials"
+_HINT: Final = "run `git ls-remote` with the same URL to check your access and credentials"
 
 
 class GitRemotes:
@@ -56,7 +56,7 @@ class GitRemotes:
         return await asyncio.to_thread(self._commit_of, repository)
 
     def _commit_of(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
-        operation = f"ask {repository.url} for its references"
+        operation = f"list the refs of {repository.url}"
         patterns = [name for name, _ in wanted_references(repository.ref)]
         if patterns and is_beginning(repository.ref):
             patterns = ["refs/heads/*", "refs/tags/*"]

@@ -18,7 +18,7 @@ from lockwarden.core.values.errors import ArchiveError, InputError, SaveError
 _PREFIX: Final = ".lockwarden-"
 _UMASKED: Final = 0o755
 _WILD: Final = re.compile(r"[*\[\\]")
-_ABSENT: Final = "name a folder that is not there yet, or one that is empty"
+_ABSENT: Final = "choose a new or empty directory"
 
 
 class Staging:
@@ -36,7 +36,7 @@ class Staging:
             self.folder.chmod(_UMASKED & ~mask)
             self.folder.rename(self._target)
         except OSError as error:
-            raise SaveError(f"{self._target} cannot be made: {error.strerror}", hint=_ABSENT) from error
+            raise SaveError(f"cannot create {self._target}: {error.strerror}", hint=_ABSENT) from error
 
 
 @asynccontextmanager
@@ -50,7 +50,8 @@ async def staging(named: str) -> AsyncIterator[Staging]:
         directory = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=target.parent))
     except OSError as error:
         raise InputError(
-            f"nothing can be written to {target.parent}: {error.strerror}", hint="the folder around it has to be there"
+            f"cannot write to {target.parent}: {error.strerror}",
+            hint="check that this directory exists and is writable",
         ) from error
     try:
         yield Staging(directory, target)
@@ -61,17 +62,17 @@ async def staging(named: str) -> AsyncIterator[Staging]:
 
 def _target(named: str) -> Path:
     if not named or "\0" in named:
-        raise InputError("a folder is needed to put the package into", hint=_ABSENT)
+        raise InputError("a destination directory is required", hint=_ABSENT)
     target = Path(os.path.abspath(named))  # noqa: PTH100 - no link may be followed
     if (link := link_on_the_way(target)) is not None:
         raise InputError(
-            f"{link} is a symbolic link in the working tree, and nothing is written through it",
-            hint="name a folder to which no link of the working tree leads",
+            f"refusing to write through {link}, a symlink in the working tree",
+            hint="choose a destination whose path has no symlinks in the working tree",
         )
     if not os.path.lexists(target):
         return target
     if target == Path.cwd() or target.is_symlink() or not target.is_dir() or any(target.iterdir()):
-        raise InputError(f"{target} is there already", hint=_ABSENT)
+        raise InputError(f"{target} already exists", hint=_ABSENT)
     return target
 
 
@@ -88,7 +89,7 @@ def module_folder(tree: Path, subdirectory: str) -> str:
     elif len(matches) > 1:
         reason = "matches multiple paths"
     elif not (tree / matches[0]).is_dir():
-        reason = "is no folder"
+        reason = "is not a directory"
     if reason:
         raise ArchiveError(f"subdir “{subdirectory}” {reason}", code=ArchiveFault.NO_SUBDIRECTORY, hint=_holds(tree))
     return matches[0]
@@ -102,8 +103,8 @@ def _named(folder: Path, part: str) -> list[str]:
     if not _WILD.search(part):
         return [part] if part in names else []
     if "[" in part or "\\" in part:
-        message = f"subdir “{part}” is a pattern that is not read here"
-        raise ArchiveError(message, code=ArchiveFault.NO_SUBDIRECTORY, hint="write the folder's name")
+        message = f"subdir “{part}” uses an unsupported glob pattern"
+        raise ArchiveError(message, code=ArchiveFault.NO_SUBDIRECTORY, hint="use the exact directory name")
     # No need to handle "?", which starts the query in a source address.
     pattern = re.compile(".*".join(map(re.escape, part.split("*"))), re.DOTALL)
     return [name for name in names if pattern.fullmatch(name)]
@@ -111,4 +112,8 @@ def _named(folder: Path, part: str) -> list[str]:
 
 def _holds(tree: Path) -> str:
     directories = sorted(path.name for path in tree.iterdir() if path.is_dir())[:10]
-    return f"the package has the folders {', '.join(directories)}" if directories else "the package has no folders"
+    return (
+        f"use one of the package's directories: {', '.join(directories)}"
+        if directories
+        else "the package has no subdirectories"
+    )

@@ -32,7 +32,7 @@ _LONGEST: Final = 200
 _NO_PACKAGE: Final = "image manifest contains no layers of types supported as module packages by OpenTofu"
 _OTHER_VERSION: Final = "this OCI artifact might be intended for a different version of OpenTofu"
 _READ: Final = 1024 * 1024
-_PUSH: Final = f"push it with the artifact type {MODULE} and one layer of the media type {ZIP_LAYER}"
+_PUSH: Final = f"push the module with artifact type {MODULE} and one layer of media type {ZIP_LAYER}"
 
 
 class ResolvedPackage(Struct, frozen=True, kw_only=True):
@@ -84,7 +84,7 @@ class OciPackages:
             raise _refused(
                 source,
                 "selected object is not an OCI image manifest",
-                hint=f"it has the media type “{resolved_tag.media_type[:_LONGEST]}”; a module has no index of platforms",
+                hint=f"reference a module's image manifest instead of “{resolved_tag.media_type[:_LONGEST]}”",
             )
         manifest = await manifests.get(resolved_tag.descriptor, stage=Stage.INDEX)
         try:
@@ -109,15 +109,15 @@ class OciPackages:
             raise NotThereError(
                 f"{operation}: {source.repository}{separator}{source.reference}: not found",
                 stage=Stage.INDEX,
-                hint="look at the name of the repository and at the tags that it has",
+                hint="check the repository name and its tags",
             ) from error
         if resolved_tag.client_refusal:
-            raise _refused(source, f"{operation}: {resolved_tag.client_refusal}", hint="ask whoever runs the registry")
+            raise _refused(source, f"{operation}: {resolved_tag.client_refusal}", hint="contact the registry operator")
         if source.digest is not None and resolved_tag.digest != source.digest:
             raise _refused(
                 source,
-                f"{operation}: the registry says that {source.digest} has the digest {resolved_tag.digest}",
-                hint="do not use this registry before somebody has found out who changed its answer",
+                f"{operation}: digest mismatch: requested {source.digest}, got {resolved_tag.digest}",
+                hint="do not use this registry until the mismatch has been investigated",
             )
         return resolved_tag
 
@@ -134,12 +134,12 @@ class OciPackages:
         stored = await blobs.fetch(package.layer, on_bytes=on_bytes)
         download = stored.stored
         if digest.zh not in {None, download.zh}:
-            raise _other_bytes(package, f"they have {download.zh}")
+            raise _other_bytes(package, str(download.zh))
         try:
             files = await self._store.unpack(download.zh, folder, alike=lambda file: _has_digest(file, digest))
         except ArchiveError as error:
             if error.code == "digest-mismatch":
-                raise _other_bytes(package, "they have another") from error
+                raise _other_bytes(package, "a different digest") from error
             raise ArchiveError(f"decompressing package: {error.message}", code=error.code, hint=error.hint) from error
         if files is None:
             raise ArchiveError(
@@ -160,10 +160,12 @@ def _layer_of(source: OciModuleSource, image: ImageDocument) -> Descriptor:
     if image.media_type != OCI_MANIFEST:
         raise _refused(source, f"unexpected manifest media type “{image.media_type[:_LONGEST]}”", hint=_PUSH)
     if image.artifact_type != MODULE:
-        kind = "it is a provider's; " if image.artifact_type in {PROVIDER, PROVIDER_TARGET} else ""
-        kind = kind or ("" if image.artifact_type else "a container image has none; ")
+        kind = "this is a provider artifact. " if image.artifact_type in {PROVIDER, PROVIDER_TARGET} else ""
+        kind = kind or ("" if image.artifact_type else "this may be a container image. ")
         raise _refused(
-            source, f"unexpected artifact type “{image.artifact_type[:_LONGEST]}”", hint=f"{kind}a module has {MODULE}"
+            source,
+            f"unexpected artifact type “{image.artifact_type[:_LONGEST]}”",
+            hint=f"{kind}OpenTofu modules need artifact type {MODULE}",
         )
     packages = [layer for layer in image.layers if layer.media_type == ZIP_LAYER]
     if len(packages) > 1:
@@ -180,11 +182,11 @@ def _refused(source: OciModuleSource, why: str, *, hint: str) -> SourceError:
 
 def _other_bytes(package: ResolvedPackage, which: str) -> SourceError:
     return BadAnswerError(
-        f"{package.source.repository}: invalid blob returned from registry: its bytes should have the digest"
-        f" {package.digest}, and {which}",
+        f"{package.source.repository}: invalid blob returned from registry: expected digest "
+        f"{package.digest}, got {which}",
         stage=Stage.PACKAGE,
         code=ProblemCode.DIGEST_MISMATCH,
-        hint="do not use this registry before somebody has found out who changed its answer",
+        hint="do not use this registry until the mismatch has been investigated",
     )
 
 

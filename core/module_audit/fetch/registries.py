@@ -34,7 +34,7 @@ _OK: Final = 200
 _NO_CONTENT: Final = 204
 _NOT_FOUND: Final = 404
 _NO_ACCESS: Final = frozenset({401, 403})
-_ASK: Final = "ask who runs the registry"
+_ASK: Final = "contact the registry operator"
 
 
 class ModuleRegistries:
@@ -64,13 +64,15 @@ class ModuleRegistries:
         try:
             version = newest_version(listed_versions(listing.body), module.constraint)
         except BodyError as error:
-            raise _malformed(f"the list of versions of {name}", error) from error
+            raise _malformed(f"the version list for {name}", error) from error
         if version is None:
-            requirement = f"that fits “{module.constraint[:100]}”" if module.constraint else "that is no pre-release"
+            requirement = (
+                f"that matches “{module.constraint[:100]}”" if module.constraint else "that is not a pre-release"
+            )
             raise _absent(f"{name} has no version {requirement}")
         document = await self._ask(host, f"{base}{path}/{quote(str(version), safe='+~')}/download")
         if document.status == _NOT_FOUND:
-            raise _absent(f"{host.display} does not have version {version} of {name}, which it lists")
+            raise _absent(f"{host.display} lists {name} {version} but has no download for it")
         _require(document, host, {_OK, _NO_CONTENT})
         try:
             location = location_in(document.body, document.headers.get(HEADER, ""))
@@ -107,7 +109,7 @@ class ModuleRegistries:
         if value is None:
             raise _absent(f"{host.display} does not offer a module registry")
         if not isinstance(value, str) or not value:
-            raise _unusable(f"the URL of the module registry of {host.display} is no text")
+            raise _unusable(f"the module registry URL of {host.display} is empty or not a string")
         return resolved(document.url, value, stage=Stage.DISCOVERY)
 
     async def _ask(self, host: Hostname, url: str) -> HttpDocument:
@@ -124,7 +126,9 @@ class ModuleRegistries:
 def _absolute(found: Location, document: HttpDocument, what: str) -> Location:
     if not found.address:
         raise BadAnswerError(
-            f"the registry does not say where {what} is", stage=Stage.METADATA, code=ProblemCode.ANSWER_MALFORMED
+            f"the registry returned no download location for {what}",
+            stage=Stage.METADATA,
+            code=ProblemCode.ANSWER_MALFORMED,
         )
     if not is_relative(found.address):
         return found
@@ -139,7 +143,7 @@ def _require(document: HttpDocument, host: Hostname, statuses: set[int]) -> None
     if document.status in statuses:
         return
     status = f"{document.status} {phrase(document.status)}".rstrip()
-    message = f"{redacted(document.url)} answered {status}{quoted(document.said)}"
+    message = f"{redacted(document.url)} returned HTTP {status}{quoted(document.said)}"
     if document.status in _NO_ACCESS or document.status >= 500:
         hint = if_refused(document, host) if document.status in _NO_ACCESS else _ASK
         raise NoAnswerError(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=hint)
@@ -148,15 +152,17 @@ def _require(document: HttpDocument, host: Hostname, statuses: set[int]) -> None
 
 def _without_module(document: HttpDocument, host: Hostname, name: str) -> SourceError:
     """Build the error for a 404, which a registry may also return for a private module."""
-    message = f"{host.display} does not have a module {name}{quoted(beyond_not_found(document.said))}"
+    message = f"module {name} not found on {host.display}{quoted(beyond_not_found(document.said))}"
     if not may_be_hidden(document, host):
         return _absent(message)
     hint = if_hidden(document, host, "")
-    return NoAnswerError(f"{message}; it may hide it", stage=Stage.VERSIONS, code=ProblemCode.HTTP_STATUS, hint=hint)
+    return NoAnswerError(
+        f"{message}. The module may be private", stage=Stage.VERSIONS, code=ProblemCode.HTTP_STATUS, hint=hint
+    )
 
 
 def _absent(what: str) -> SourceError:
-    hint = "read the source and the version letter by letter; a private module needs credentials"
+    hint = "check `source` and `version` for typos, and configure credentials if the module is private"
     return NotThereError(what, stage=Stage.VERSIONS, code=ProblemCode.MODULE_ABSENT, hint=hint)
 
 
@@ -165,7 +171,7 @@ def _malformed(what: str, error: BodyError) -> SourceError:
         f"{what} {error}",
         stage=Stage.METADATA,
         code=ProblemCode.ANSWER_MALFORMED,
-        hint="a proxy or a log-in page may answer in its place",
+        hint="check whether a proxy or login page is intercepting the request",
     )
 
 

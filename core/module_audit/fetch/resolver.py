@@ -36,7 +36,7 @@ _PAGE_LIMIT: Final = 1024 * 1024
 """Maximum size in bytes of a `terraform-get` page."""
 _SUCCESS: Final = range(200, 300)
 _GONE: Final = frozenset({404, 410})
-_ASK: Final = "ask who runs the server; the package can be pinned where it really lies"
+_ASK: Final = "contact the server operator, or set `source` to the package's actual location"
 
 
 class SourceMeaning(Struct, frozen=True, kw_only=True):
@@ -78,7 +78,7 @@ class ModuleMeanings:
                 case ArchiveUrl():
                     digest = await digest_of_archive(self._http, self._store, question)
                     return SourceMeaning(
-                        revision=digest, how="the archive that lies there", location=PackageLocation(source=question)
+                        revision=digest, how="the archive at this URL", location=PackageLocation(source=question)
                     )
                 case GitRepository():
                     return await self._git(question)
@@ -94,7 +94,8 @@ class ModuleMeanings:
     async def _git(self, repository: GitRepository) -> Meant:
         if self._remotes is None:
             return Unresolved(
-                reason="nobody was asked, because of --offline", hint=Hint("leave --offline out", Action.GO_ONLINE)
+                reason="the source was not queried because of `--offline`",
+                hint=Hint("run without `--offline`", Action.GO_ONLINE),
             )
         result = await self._remotes.commit_of(repository)
         if isinstance(result, Unresolved):
@@ -103,7 +104,7 @@ class ModuleMeanings:
 
     async def _oci(self, source: OciModuleSource) -> Meant:
         package = await self._packages.resolve(source)
-        description = f"its tag {source.tag}" if source.digest is None else "the manifest that it names"
+        description = f"tag {source.tag}" if source.digest is None else "the pinned manifest"
         return SourceMeaning(
             revision=str(package.manifest),
             package=str(package.digest),
@@ -115,8 +116,9 @@ class ModuleMeanings:
         version, location = await self._registries.location(module)
         if location.with_credentials:
             return Unresolved(
-                reason=f"the archive of version {version} is given out with the registry's credentials only",
-                hint="they are sent for its answers, and never for packages",
+                reason=f"downloading version {version} requires the registry's credentials",
+                hint="verify this module manually. Lockwarden does not send registry credentials with package "
+                "downloads",
             )
         if location.direct:
             return _led(await self._answer(ArchiveUrl(location.address), hops), f"version {version}", location.address)
@@ -128,11 +130,11 @@ class ModuleMeanings:
         )
         display_url = redacted(page.url)
         if document.status not in _SUCCESS:
-            reason = f"{display_url} answered {document.status} {phrase(document.status)}".rstrip()
+            reason = f"{display_url} returned HTTP {document.status} {phrase(document.status)}".rstrip()
             return Unresolved(reason=reason, hint=_ASK, absent=document.status in _GONE)
         address = document.headers.get(HEADER, "") or address_in_page(document.body)
         if not address:
-            return Unresolved(reason=f"{display_url} does not say where the package is", hint=_ASK)
+            return Unresolved(reason=f"{display_url} did not return a module location", hint=_ASK)
         result, subdirectory = await self._onward(address, "the server", hops)
         if isinstance(result, Unresolved) or not subdirectory:
             return result
@@ -143,12 +145,12 @@ class ModuleMeanings:
     async def _onward(self, address: str, who: str, hops: int) -> tuple[Meant, str]:
         """Resolve an address returned by a registry or server, and also return its subdirectory."""
         if hops < 1:
-            return Unresolved(reason=f"servers led on more than {MAX_HOPS} times", hint=_ASK), ""
+            return Unresolved(reason=f"the source redirected more than {MAX_HOPS} times", hint=_ASK), ""
         try:
             source = led_to(address, "")
             request = question_of(source, address)
         except ModuleSourceError as error:
-            return Unresolved(reason=f"{who} leads to what no client installs: {error.message}", hint=_ASK), ""
+            return Unresolved(reason=f"{who} points to an invalid module source: {error.message}", hint=_ASK), ""
         result = request if isinstance(request, Unresolved) else await self._answer(request, hops - 1)
         return _led(result, who, address), source.subdirectory
 
@@ -157,8 +159,8 @@ def _led(answer: Meant, who: str, address: str) -> Meant:
     """Prefix the result's description with the indirection that led to it."""
     display_address = redacted_source(address)
     if isinstance(answer, Unresolved):
-        return replace(answer, reason=f"{who} leads to {display_address}: {answer.reason}")
-    return replace(answer, how=f"{who}, which leads to {display_address}: {answer.how}")
+        return replace(answer, reason=f"{who} points to {display_address}: {answer.reason}")
+    return replace(answer, how=f"{who}, which points to {display_address}: {answer.how}")
 
 
 async def digest_of_archive(

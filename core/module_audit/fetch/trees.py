@@ -29,16 +29,16 @@ def tree_in(folder: Path, *, name: str, contents: bool = True) -> PackageTree:
         full_path = os.path.join(root, path)  # noqa: PTH118 - the path is bytes
         real_path = os.path.realpath(full_path)
         if not real_path.startswith(root + b"/"):
-            raise ArchiveError("a link in it leads out of it", code=ArchiveFault.LEAVING_LINK)
+            raise ArchiveError("a symlink points outside the package", code=ArchiveFault.LEAVING_LINK)
         try:
             file_name = path.decode()
             size = os.stat(real_path).st_size  # noqa: PTH116 - the path is bytes
             content = _content(real_path) if size <= min(MAX_TEXT, remaining_bytes) else None
         except UnicodeDecodeError as error:
-            raise ArchiveError("the name of a file in it is not UTF-8", code=ArchiveFault.UNREADABLE) from error
+            raise ArchiveError("a file name is not valid UTF-8", code=ArchiveFault.UNREADABLE) from error
         except OSError as error:
             raise ArchiveError(
-                f"a file in it cannot be read: {error.strerror}", code=ArchiveFault.UNREADABLE
+                f"cannot read a file in the package: {error.strerror}", code=ArchiveFault.UNREADABLE
             ) from error
         file = PackageFile(digest=digest.hex(), size=size)
         if content is not None and PackageFile.of(content).digest == file.digest:

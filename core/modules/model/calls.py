@@ -92,7 +92,7 @@ def _written(file: CallsFile) -> Iterator[ModuleCall]:
             line=block.line,
             file=file.file,
             test=file.test,
-            refused="the call says no source",
+            refused="`source` is missing",
         )
         yield _with(empty, file, block)
 
@@ -111,7 +111,7 @@ def _override(calls: list[ModuleCall], file: CallsFile, name: str, block: Block)
     for index in indexes:
         calls[index] = _with(calls[index], file, block)
     if not indexes:
-        reason = "it overrides a call that no file has"
+        reason = "the override has no matching module block"
         calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, refused=reason))
 
 
@@ -128,7 +128,7 @@ def _with(call: ModuleCall, file: CallsFile, block: Block) -> ModuleCall:
                 span=attribute.span,
                 source=text,
                 source_unknown=unknown_reason,
-                refused="" if text or unknown_reason else "its source is empty",
+                refused="" if text or unknown_reason else "`source` is empty",
             )
         elif attribute.name == "version":
             call = replace(call, version=text, versioned=True, version_unknown=unknown_reason)
@@ -140,5 +140,5 @@ def _why(name: str, value: Value) -> str:
     if isinstance(value, Text):
         return ""
     if isinstance(value, Reference):
-        return f"its {name} goes by {'.'.join(value.names)[:_SHOWN]}, whose value only a run knows"
-    return f"its {name} is an expression, whose value only a run knows"
+        return f"`{name}` depends on {'.'.join(value.names)[:_SHOWN]}, which is only known at run time"
+    return f"`{name}` is an expression that is only known at run time"

@@ -58,7 +58,10 @@ def compared_copy(
     state, reason = CopyState.EQUAL, ""
     if differences:
         if installed_revision and installed_revision != today:
-            state, reason = CopyState.OTHER_REVISION, f"{installed_revision} is installed, and {today} is meant today"
+            state, reason = (
+                CopyState.OTHER_REVISION,
+                f"{installed_revision} is installed, but the source now resolves to {today}",
+            )
         else:
             state = CopyState.CHANGED if installed_revision or fixed else CopyState.DIFFERENT
     return CopyComparison(

@@ -53,7 +53,7 @@ def listed_versions(body: bytes) -> tuple[str, ...]:
     """Return the versions of the first module in a response. Raises BodyError."""
     modules = read_json(body, _Versions).modules
     if not modules:
-        raise BodyError("names no module")
+        raise BodyError("contains no modules")
     return tuple(version.version for version in modules[0].versions)
 
 
@@ -79,7 +79,7 @@ def led_to(address: str, subdirectory: str) -> RemoteSource:
     """Parse an address returned by a server and append `subdirectory`. Raises ModuleSourceError."""
     source = parse_module_source(address)
     if not isinstance(source, RemoteSource):
-        raise ModuleSourceError("it leads to a folder or to a registry, where only an address of its own may stand")
+        raise ModuleSourceError("expected a remote source, not a local path or registry address")
     if not subdirectory:
         return source
     combined = cleaned(f"{source.subdirectory}/{subdirectory}") if source.subdirectory else subdirectory

@@ -66,8 +66,8 @@ class LockChange(Struct, frozen=True, kw_only=True):
         if before is None or after is None:
             return ""
         if before.revision != after.revision:
-            return f"{before.revision or 'no revision'} before, {after.revision or 'no revision'} with it"
-        return f"{before.h1 if before.files else 'no files'} before, {after.h1 if after.files else 'no files'} with it"
+            return f"was {before.revision or 'no revision'}, now {after.revision or 'no revision'}"
+        return f"was {before.h1 if before.files else 'no files'}, now {after.h1 if after.files else 'no files'}"
 
 
 LockChanges = Mapping[tuple[str, str], LockChange]

@@ -1,4 +1,4 @@
-"""The module lock, `.lockwarden/modules.hcl`: what each source meant, and which files it was, when it was accepted.
+"""The module lock, `.lockwarden/modules.hcl`: the accepted revision and files of each module source.
 
 ::
 
@@ -12,7 +12,7 @@
       at = "2026-11-28T05:00:00Z"
     }
 
-The clients know nothing of it. Whoever can change the file can write anything into it.
+Terraform and OpenTofu ignore this file. It is unsigned, so anyone with write access can change it.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ HEADER: Final = """\
 # Lockwarden adds a block for each source that has none; to accept a change, remove the block and lock again.
 """
 _KINDS: Final[Mapping[str, BlockKind]] = {
-    "module": BlockKind(label="the source of the calls", settings=("version", "revision", "h1", "files", "by", "at"))
+    "module": BlockKind(label="the module source", settings=("version", "revision", "h1", "files", "by", "at"))
 }
 _REVISION: Final = re.compile(r"[0-9a-f]{40}|[0-9a-f]{64}|sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128}")
 _FILE: Final = re.compile(r"(?P<digest>[0-9a-f]{64})  (?P<path>.+)", re.DOTALL)
@@ -101,10 +101,10 @@ def differences_of(expected: Mapping[str, str], tree: Mapping[str, str]) -> tupl
     See `select_expected_files` for how dotfiles are treated.
     """
     expected_files = as_copied(expected, tree)
-    differences = [f"{path} is gone" for path in sorted(expected_files.keys() - tree.keys())]
-    differences += [f"{path} is new" for path in sorted(tree.keys() - expected_files.keys())]
+    differences = [f"{path} was removed" for path in sorted(expected_files.keys() - tree.keys())]
+    differences += [f"{path} was added" for path in sorted(tree.keys() - expected_files.keys())]
     differences += [
-        f"{path} is changed"
+        f"{path} was modified"
         for path in sorted(expected_files.keys() & tree.keys())
         if expected_files[path] != tree[path]
     ]
@@ -133,7 +133,7 @@ def held_against_entry(entry: LockedModule | None, tree: Mapping[str, str] | str
     if isinstance(tree, str):
         return HeldAgainst(entry=entry, open=tree)
     if not entry.files:
-        return HeldAgainst(entry=entry, open="nothing was installed when it was locked")
+        return HeldAgainst(entry=entry, open="the module was not installed when it was locked")
     return HeldAgainst(entry=entry, differences=differences_of(dict(entry.files), tree))
 
 
@@ -151,7 +151,9 @@ def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:
             if entry is None:
                 continue
             if (entry.source, entry.version) in modules:
-                diagnostics.add(block.line, "the source has an entry already", hint="keep one of the two")
+                diagnostics.add(
+                    block.line, "duplicate entry for this module source", hint="remove one of the two blocks"
+                )
             modules[entry.source, entry.version] = entry
     except TooManyDiagnostics:
         pass
@@ -168,7 +170,10 @@ def _entry(block: BlockReader) -> LockedModule | None:
     for text in block.texts("files") or ():
         match = _FILE.fullmatch(text.value)
         if match is None or "\n" in match["path"]:
-            block.diagnostics.add(text.line, f"{shown_name(text.value)} is not a SHA-256, two blanks and a path")
+            block.diagnostics.add(
+                text.line,
+                f"invalid file entry {shown_name(text.value)}: expected a SHA-256 digest, two spaces and a path",
+            )
         else:
             files.append((match["path"], match["digest"]))
     timestamp = _time(block)
@@ -187,8 +192,8 @@ def _entry(block: BlockReader) -> LockedModule | None:
     if h1 is not None and h1.value != entry.h1:
         block.diagnostics.add(
             h1.line,
-            "the h1 is not that of the files below it",
-            hint=Hint("remove the block and lock again", Action.REPAIR_MODULE_LOCK),
+            "`h1` does not match the `files` list",
+            hint=Hint("remove the block, then run `lockwarden modules --lock`", Action.REPAIR_MODULE_LOCK),
         )
     return entry
 
@@ -200,8 +205,8 @@ def _time(block: BlockReader) -> datetime | None:
     try:
         return datetime.strptime(text.value, _AT).replace(tzinfo=UTC)
     except ValueError:
-        hint = "write it in UTC, such as 2026-11-28T05:00:00Z"
-        block.diagnostics.add(text.line, f"{shown_name(text.value)} is not a time", hint=hint)
+        hint = "use a UTC timestamp such as 2026-11-28T05:00:00Z"
+        block.diagnostics.add(text.line, f"invalid timestamp {shown_name(text.value)}", hint=hint)
         return None
 
 
@@ -227,10 +232,10 @@ def with_modules(lock: ModuleLock, entries: Iterable[LockedModule]) -> bytes:
         after = read_module_lock(data)
     except ModuleLockError as error:
         problem = error.diagnostics[0]
-        raise OwnFileEditError(f"{MODULE_LOCK} cannot say it: {problem.message}", hint=problem.hint) from error
+        raise OwnFileEditError(f"cannot update {MODULE_LOCK}: {problem.message}", hint=problem.hint) from error
     existing = [replacements.get((module.source, module.version)) or replace(module, line=0) for module in lock.modules]
     if [replace(module, line=0) for module in after.modules] != [*existing, *added]:
-        raise OwnFileEditError(f"{MODULE_LOCK} would not say exactly what is to be locked")
+        raise OwnFileEditError(f"cannot update {MODULE_LOCK}: the edited file would not contain the intended entries")
     return data
 
 
@@ -249,7 +254,8 @@ def _replaced(data: bytes, line: int, block: str) -> bytes:
     end = next((index for index in range(line - 1, len(lines)) if lines[index].rstrip() == b"}"), None)
     if end is None:
         raise OwnFileEditError(
-            f"{MODULE_LOCK}:{line}: nobody can tell where the block ends", hint="put its last brace on a line"
+            f"{MODULE_LOCK}:{line}: cannot find the end of this block",
+            hint="put the closing brace on its own line, without indentation",
         )
     crlf = b"\r" if lines[end].endswith(b"\r") else b""
     new_lines = [text.encode("utf-8", "replace") + crlf for text in block.rstrip("\n").split("\n")]

@@ -48,13 +48,13 @@ def oci_source(source: RemoteSource) -> OciModuleSource:
     """Parse an OCI source. Raises ModuleSourceError if OpenTofu would reject it."""
     if source.getter is not Getter.OCI or source.url.scheme != "oci":
         raise ModuleSourceError(
-            "oci source type only supports oci URL scheme", hint="write oci://REGISTRY/REPOSITORY?tag=TAG"
+            "oci source type only supports oci URL scheme", hint="use `oci://REGISTRY/REPOSITORY?tag=TAG`"
         )
     if source.archive:
         raise ModuleSourceError(
             "the “archive” argument is not allowed for OCI sources, because the archive format is detected"
             " automatically from the image manifest",
-            hint="a repository whose name ends like an archive counts as such an argument",
+            hint="remove `archive`, and use a repository whose name does not end in an archive extension such as .zip",
         )
     tag, digest = _arguments(source)
     repository = _repository(source)
@@ -90,11 +90,11 @@ def _arguments(source: RemoteSource) -> tuple[str, Digest | None]:
         names = ", ".join(f"“{name[:_LONGEST]}”" for name in unknown[:5])
         raise ModuleSourceError(
             f"unsupported argument{plural} {names}",
-            hint="a source in an OCI registry has “tag” or “digest”, or neither",
+            hint="use only `tag` or `digest`",
         )
     if digest is not None and "tag" in arguments:
         raise ModuleSourceError(
-            "cannot set both “tag” and “digest” arguments", hint="the digest alone says which package is meant"
+            "cannot set both “tag” and “digest” arguments", hint="remove `tag`, since the digest identifies the package"
         )
     return arguments.get("tag", ""), digest
 
@@ -112,6 +112,6 @@ def _repository(source: RemoteSource) -> OciRepository:
 def _meant(path: str) -> str:
     match = _SUFFIX.fullmatch(path)
     if match is None:
-        return "a repository's name has lower-case letters, digits, and . _ - and / between them"
+        return "use lower-case letters and digits, separated by `.`, `_`, `-` or `/`"
     kind = "tag" if match["mark"] == ":" else "digest"
-    return f"write …/{match['path'][:_LONGEST]}?{kind}={match['rest'][:_LONGEST]}"
+    return f"use …/{match['path'][:_LONGEST]}?{kind}={match['rest'][:_LONGEST]}"

@@ -21,7 +21,7 @@ def own_revision(call: ModuleCall, default_registry: str) -> Resolved | None:
     if not isinstance(source, RemoteSource) or classify(source).pinning is not Pinning.IMMUTABLE:
         return None
     revision = _named_by(source)
-    return Resolved(revision=revision, how="it names it by itself; nobody was asked") if revision else None
+    return Resolved(revision=revision, how="pinned in the source, not checked upstream") if revision else None
 
 
 def _named_by(source: RemoteSource) -> str:

@@ -75,7 +75,7 @@ def classify(source: ModuleSource, version: str = "") -> Classified:
     """Classify a source. `version` is the constraint of a registry module, if any."""
     match source:
         case LocalSource():
-            return Classified(kind="local", pinning=Pinning.LOCAL, reason="it is part of the package that calls it")
+            return Classified(kind="local", pinning=Pinning.LOCAL, reason="the module is part of the calling package")
         case RegistryModuleSource():
             pinning, reason = _version(version)
             return Classified(kind="registry", pinning=pinning, reason=reason)
@@ -94,14 +94,14 @@ def classify(source: ModuleSource, version: str = "") -> Classified:
 
 def _version(version: str) -> tuple[Pinning, str]:
     if not version.strip():
-        return Pinning.FLOATING, "without a version the newest is installed"
+        return Pinning.FLOATING, "no `version` is set, so the latest is installed"
     terms = [_TERM.fullmatch(term) for term in version.split(",")]
     excerpt = version[:_SHOWN]
     if len(version) > _LONGEST_VERSION or any(term is None for term in terms):
-        return Pinning.REFUSED, f"“{excerpt}” is not a constraint on versions"
+        return Pinning.REFUSED, f"“{excerpt}” is not a valid version constraint"
     if any(term is not None and term["operator"] in {"", "="} for term in terms):
-        return Pinning.NAMED, "the registry says what the version is, and may say something else another time"
-    return Pinning.FLOATING, f"the newest version that fits “{excerpt}” is installed"
+        return Pinning.NAMED, "the registry can change the content of this version"
+    return Pinning.FLOATING, f"the latest version matching “{excerpt}” is installed"
 
 
 def _remote(source: RemoteSource) -> tuple[Pinning, str]:
@@ -113,7 +113,7 @@ def _remote(source: RemoteSource) -> tuple[Pinning, str]:
         case Getter.OCI:
             return _oci(source)
         case Getter.FILE if not source.archive:
-            return Pinning.FLOATING, "it is whatever lies there on the machine"
+            return Pinning.FLOATING, "the contents of the local path can change"
         case Getter.FILE | Getter.HTTP | Getter.HTTPS | Getter.S3 | Getter.GCS:
             return _archive(source)
         case _:
@@ -124,18 +124,15 @@ def _git(source: RemoteSource) -> tuple[Pinning, str]:
     ref = source.url.first("ref")
     excerpt = ref[:_SHOWN]
     if not ref:
-        return Pinning.FLOATING, "without “ref” it is the newest commit of the default branch"
+        return Pinning.FLOATING, "no `ref` is set, so the source follows the default branch"
     if _COMMIT.fullmatch(ref):
         if source.url.first("depth").strip() not in {"", "0"}:
-            return Pinning.REFUSED, "git cannot fetch a commit by its ID together with “depth”"
-        return Pinning.IMMUTABLE, "it names a commit by its whole ID"
+            return Pinning.REFUSED, "`depth` cannot be combined with a commit ID"
+        return Pinning.IMMUTABLE, "pinned to a full commit ID"
     if _SHORT_COMMIT.fullmatch(ref):
-        return (
-            Pinning.NAMED,
-            f"“{excerpt}” may be the beginning of a commit's ID, and a branch or tag can have the name",
-        )
+        return Pinning.NAMED, f"“{excerpt}” looks like a short commit ID, but a branch or tag could have the same name"
     if _is_release(ref):
-        return Pinning.NAMED, f"“{excerpt}” looks like a tag, and a tag can be moved"
+        return Pinning.NAMED, f"“{excerpt}” looks like a tag, which can be moved"
     return Pinning.FLOATING, f"“{excerpt}” may be a branch, which moves with every push"
 
 
@@ -146,10 +143,10 @@ def _is_release(name: str) -> bool:
 def _mercurial(source: RemoteSource) -> tuple[Pinning, str]:
     revision = source.url.first("rev")
     if _COMMIT.fullmatch(revision):
-        return Pinning.IMMUTABLE, "it names a changeset by its whole ID"
+        return Pinning.IMMUTABLE, "pinned to a full changeset ID"
     if not revision:
-        ignored = ", and “ref” is not heeded" if source.url.first("ref") else ""
-        return Pinning.FLOATING, f"without “rev” it is the newest changeset{ignored}"
+        ignored = " (`ref` is ignored)" if source.url.first("ref") else ""
+        return Pinning.FLOATING, f"no `rev` is set, so the latest changeset is installed{ignored}"
     if _is_release(revision) or _SHORT_COMMIT.fullmatch(revision):
         return Pinning.NAMED, f"“{revision[:_SHOWN]}” is a name that can be moved"
     return Pinning.FLOATING, f"“{revision[:_SHOWN]}” may be a branch"
@@ -161,7 +158,7 @@ def _oci(source: RemoteSource) -> tuple[Pinning, str]:
     except ModuleSourceError as error:
         return Pinning.REFUSED, error.message
     if parsed.digest is not None:
-        return Pinning.IMMUTABLE, "it names the manifest by its digest"
+        return Pinning.IMMUTABLE, "pinned to a manifest digest"
     if parsed.tag == DEFAULT_TAG:
         return Pinning.FLOATING, "the tag “latest” moves with every release"
     return Pinning.NAMED, f"the tag “{parsed.tag}” can be moved"
@@ -171,36 +168,36 @@ def _archive(source: RemoteSource) -> tuple[Pinning, str]:
     checksum = source.url.first("checksum")
     if not source.archive:
         if checksum:
-            return Pinning.REFUSED, "a checksum can be given for an archive only"
+            return Pinning.REFUSED, "`checksum` is only valid for archives"
         if source.getter in {Getter.S3, Getter.GCS}:
-            return Pinning.FLOATING, "it is whatever lies there"
-        return Pinning.FLOATING, "the server says where the package is, and may say something else another time"
+            return Pinning.FLOATING, "the contents of the bucket can change"
+        return Pinning.FLOATING, "the server can point to a different package at any time"
     if not checksum:
-        return Pinning.FLOATING, "it is whatever archive lies there; nothing says what it should be"
+        return Pinning.FLOATING, "no `checksum` is set, so the archive can change"
     type_, colon, value = checksum.partition(":")
     if colon and type_ == "file":
-        return Pinning.FLOATING, "its checksum is whatever another file says"
+        return Pinning.FLOATING, "the checksum comes from another file, which can change"
     if not colon:
         type_, value = next((name for name, digits in _CHECKSUMS.items() if digits == len(checksum)), ""), checksum
     if len(value) != _CHECKSUMS.get(type_) or not _HEXADECIMAL.fullmatch(value):
-        return Pinning.REFUSED, "its checksum is none that the client knows"
+        return Pinning.REFUSED, "`checksum` is not a valid MD5, SHA-1, SHA-256 or SHA-512 digest"
     if type_ in {"md5", "sha1"}:
-        return Pinning.NAMED, f"it names the archive by {type_}, by which two archives can be made alike"
-    return Pinning.IMMUTABLE, f"it names the archive by its {type_} checksum"
+        return Pinning.NAMED, f"the checksum uses {type_}, which is vulnerable to collisions"
+    return Pinning.IMMUTABLE, f"pinned to a {type_} checksum"
 
 
 def _transport(source: RemoteSource) -> str:
     if source.getter is Getter.FILE or source.scheme == "file":
-        return "a folder of the machine is no release of anybody"
+        return "an absolute path depends on the machine that runs `init`"
     if source.scheme == "http":
-        return "plain http can be changed by anybody on the way"
+        return "plain HTTP can be modified in transit"
     if source.getter is Getter.GIT and source.scheme not in _GIT_SCHEMES:
         reason = (
-            "the protocol git:// knows no encryption"
+            "the git:// protocol is unencrypted"
             if source.scheme == "git"
-            else "git takes the scheme for a program"
+            else "Git passes this scheme to a remote helper program"
         )
-        return f"{reason}, so nobody is known to be at the other end"
+        return f"{reason}, so the server's identity cannot be verified"
     return ""
 
 

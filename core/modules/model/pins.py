@@ -63,7 +63,9 @@ def pinned_file(data: bytes, calls: Iterable[tuple[ListedCall, str]]) -> PinnedF
 
 
 def _changed(path: str) -> FileChangedError:
-    return FileChangedError(f"{path} was changed since it was read, so nothing was written", hint="read it again")
+    return FileChangedError(
+        f"{path} changed after it was read, so nothing was written", hint="reload the configuration and try again"
+    )
 
 
 def _sources(body: Body) -> Mapping[Span, str]:

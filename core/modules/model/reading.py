@@ -87,7 +87,7 @@ class _Walk:
     def listing(self) -> ModuleListing:
         installed = self._installed()
         if self._calls(self._root) is None:
-            self._problem(self._root, "there is no configuration in it")
+            self._problem(self._root, "no configuration files found")
         calls: list[ListedCall] = []
         pending = [_Folder(path=self._root, package=self._files.within, key="", above=frozenset())]
         while pending:
@@ -95,7 +95,7 @@ class _Walk:
             children = []
             for call in self._calls(directory.path) or ():
                 if len(calls) >= MAX_CALLS:
-                    self._problem(self._root, f"it has more than {MAX_CALLS} module calls, which is the limit")
+                    self._problem(self._root, f"the configuration exceeds the limit of {MAX_CALLS} module calls")
                     return self._listed(calls)
                 listed, child = self._listed_call(call, directory, installed)
                 calls.append(listed)
@@ -166,13 +166,13 @@ class _Walk:
         """Return whether the walk can enter `child`, and record a problem if not."""
         reason = ""
         if below.path in below.above:
-            reason = f"the module “{call.name}” calls a folder that leads here, which has no end"
+            reason = f"module “{call.name}” creates a cycle of module calls"
         elif not below.path.is_relative_to(self._files.within):
-            reason = f"the module “{call.name}” lies outside of the repository: {self._shown(below.path)}"
+            reason = f"module “{call.name}” is outside the repository: {self._shown(below.path)}"
         elif not below.path.is_relative_to(below.package):
-            reason = f"the module “{call.name}” lies outside of the package: {self._shown(below.path)}"
+            reason = f"module “{call.name}” is outside its package: {self._shown(below.path)}"
         elif self._calls(below.path) is None:
-            reason = f"the module “{call.name}” is missing, or has no configuration: {self._shown(below.path)}"
+            reason = f"module “{call.name}” is missing or has no configuration files: {self._shown(below.path)}"
         if reason:
             self._add(ReadingProblem(path=call.path, line=call.line, message=reason))
         return not reason
@@ -197,7 +197,7 @@ class _Walk:
         if entries is None:
             return
         if not entries.complete:
-            self._problem(folder, "it has more names than are read")
+            self._problem(folder, "the directory has too many entries to read completely")
         names, other_client_names = (
             chosen_names(entries.names, client) for client in (self._client, self._client.other)
         )
@@ -209,7 +209,7 @@ class _Walk:
             try:
                 body = self._files.body(entries.path / name)
             except UnreadableProblem as problem:
-                self._problem(folder / name, f"it cannot be read: {problem.message}", problem.line)
+                self._problem(folder / name, f"cannot read the file: {problem.message}", problem.line)
                 yield None
                 continue
             if body is not None:
@@ -227,15 +227,15 @@ class _Walk:
         if not self._files.holds(path):
             return {}
         if self._files.within not in path.parents:
-            self._problem(path, "it lies outside of the repository, and is not read")
+            self._problem(path, "the file is outside the repository and was not read")
             return {}
         try:
             data = self._files.read(path)
             return read_installed(data or b"")
         except UnreadableProblem as problem:
-            self._problem(path, f"it cannot be read: {problem.message}")
+            self._problem(path, f"cannot read the file: {problem.message}")
         except BodyError as error:
-            self._problem(path, f"it {error}")
+            self._problem(path, f"the file {error}")
         return {}
 
     def _is_missing(self, place: Path) -> bool:

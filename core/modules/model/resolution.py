@@ -72,15 +72,16 @@ def git_repository(source: RemoteSource) -> GitRepository | Unresolved:
     """Build a Git request. URLs with secrets are rejected because they would appear in the process list."""
     url = source.url
     if url.scheme not in {"https", "ssh"}:
-        return Unresolved(reason=f"nobody is asked by {url.scheme or 'no scheme'}", hint="fetch it by https or ssh")
+        return Unresolved(reason=f"unsupported Git URL scheme “{url.scheme}”", hint="use an HTTPS or SSH URL")
     if not url.host:
-        return Unresolved(reason="its address names no host", hint="correct the address")
+        return Unresolved(reason="the source URL has no host", hint="add a hostname to `source`")
     if url.user is not None and (url.scheme != "ssh" or ":" in url.user):
-        return Unresolved(reason="its address holds a secret", hint="take the secret out of the address")
+        return Unresolved(reason="the source URL contains credentials", hint="remove the credentials from `source`")
     extra_arguments = {name for name, _ in url.query} - GIT_ARGUMENTS - {"archive"}
     if extra_arguments or url.first("sshkey"):
         return Unresolved(
-            reason="its address has arguments beside “ref” and “depth”", hint="they may be secrets; take them out"
+            reason="the source URL has arguments other than `ref` and `depth`",
+            hint="remove the other arguments, which may contain secrets",
         )
     user = f"{url.user}@" if url.user else ""
     return GitRepository(f"{url.scheme}://{user}{url.host}{_encoded(url.path)}", url.first("ref"))
@@ -92,17 +93,17 @@ def wanted_references(ref: str) -> tuple[tuple[str, str], ...]:
     Tags come before branches. Revision expressions such as `v1~2` have no candidates.
     """
     if ref in {"", "HEAD"}:
-        return (("HEAD", "its default branch"),)
+        return (("HEAD", "the default branch"),)
     if _EXPRESSION.search(ref) or ref.startswith(("refs/heads/", "refs/remotes/", "heads/", "remotes/")):
         return ()
     if ref.startswith("refs/"):
-        return ((ref, f"its reference {ref}"),) if ref.startswith("refs/tags/") else ()
-    candidates = [(f"refs/tags/{ref}", f"its tag {ref}"), (f"refs/heads/{ref}", f"its branch {ref}")]
+        return ((ref, f"ref {ref}"),) if ref.startswith("refs/tags/") else ()
+    candidates = [(f"refs/tags/{ref}", f"tag {ref}"), (f"refs/heads/{ref}", f"branch {ref}")]
     if ref.startswith("tags/"):
-        candidates.insert(0, (f"refs/{ref}", f"its tag {ref.removeprefix('tags/')}"))
+        candidates.insert(0, (f"refs/{ref}", f"tag {ref.removeprefix('tags/')}"))
     if ref.startswith("origin/"):
         branch = ref.removeprefix("origin/")
-        candidates.insert(1, (f"refs/heads/{branch}", f"its branch {branch}"))
+        candidates.insert(1, (f"refs/heads/{branch}", f"branch {branch}"))
     return tuple(candidates)
 
 
@@ -124,22 +125,27 @@ def revision_in(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
         tips = {refs.get(f"{name}^{{}}", commit) for name, commit in refs.items() if not name.endswith("^{}")}
         commits = sorted(tip for tip in tips if tip.startswith(ref.lower()))
         if len(commits) == 1:
-            return commits[0], f"the commit that begins with {ref}, which is the end of a branch or has a tag"
+            return commits[0], f"the branch tip or tagged commit that starts with {ref}"
         if commits:
-            return Unresolved(reason=f"{len(commits)} commits begin with “{ref}”", hint="write the whole ID")
+            return Unresolved(
+                reason=f"short commit ID “{ref}” is ambiguous: {len(commits)} commits match",
+                hint="use the full commit ID",
+            )
     if matches:
         name, description = matches[0]
-        shadowed = f", and not {matches[1][1]}" if len(matches) > 1 else ""
+        shadowed = f", which takes precedence over {matches[1][1]}" if len(matches) > 1 else ""
         return refs.get(f"{name}^{{}}", refs[name]), f"{description}{shadowed}"
     if not candidates or is_short:
         description = (
-            "the beginning of the ID of no commit at the end of a branch or with a tag"
+            "does not match any branch tip or tagged commit"
             if candidates
-            else "a name that only a clone can tell"
+            else "cannot be resolved without cloning the repository"
         )
-        return Unresolved(reason=f"“{ref[:100]}” is {description}", hint="write the whole ID of the commit, or a tag")
-    description = f"neither a tag nor a branch “{ref[:100]}”" if ref else "no default branch"
-    return Unresolved(reason=f"the repository has {description}", hint="look at the tags that it has", absent=True)
+        return Unresolved(reason=f"“{ref[:100]}” {description}", hint="set `ref` to a full commit ID or a tag")
+    description = f"no tag or branch named “{ref[:100]}”" if ref else "no default branch"
+    return Unresolved(
+        reason=f"the repository has {description}", hint="list the available refs with `git ls-remote`", absent=True
+    )
 
 
 def pinned_git(source: str, commit: str) -> str:
@@ -156,11 +162,11 @@ def pinned_git(source: str, commit: str) -> str:
 def archive_url(source: RemoteSource, text: str) -> ArchiveUrl | Unresolved:
     """Build the download URL from the source as written in `text`."""
     if source.url.scheme != "https":
-        return Unresolved(reason=f"nobody is asked by {source.url.scheme}", hint="fetch it by https")
+        return Unresolved(reason=f"unsupported URL scheme “{source.url.scheme}”", hint="use an HTTPS URL")
     if not source.url.host:
-        return Unresolved(reason="its address names no host", hint="correct the address")
+        return Unresolved(reason="the source URL has no host", hint="add a hostname to `source`")
     if source.url.user is not None:
-        return Unresolved(reason="its address holds a secret", hint="take the secret out of the address")
+        return Unresolved(reason="the source URL contains credentials", hint="remove the credentials from `source`")
     return ArchiveUrl(
         _without(forced_getter(split_subdirectory(text.partition("#")[0])[0])[1], {"archive", "checksum"}),
         source.archive,
@@ -197,23 +203,23 @@ def question_of(source: RemoteSource, text: str) -> ModuleQuestion | Unresolved:
         case Getter.OCI:
             return oci_source(source)
         case Getter.GIT if source.asks_bitbucket:
-            return _not_here("Bitbucket says what kind of repository it is", "write git::https://bitbucket.org/…")
+            return _not_here("Bitbucket shorthand", "use `git::https://bitbucket.org/…`")
         case Getter.GIT:
             return git_repository(source)
         case Getter.HTTP | Getter.HTTPS:
             return archive_url(source, text) if source.archive else page_url(source, text)
         case Getter.S3 | Getter.GCS:
-            return _not_here("buckets are asked with the credentials of a cloud", "pin it by “checksum”, or move it")
+            return _not_here("S3 and GCS", "pin the archive with `checksum`, or serve it over HTTPS")
         case Getter.HG:
-            return _not_here("Mercurial is not asked", "write the whole ID of the changeset as “rev”")
+            return _not_here("Mercurial", "set `rev` to the full changeset ID")
         case Getter.FILE:
-            return _not_here("it is whatever lies in a folder of the machine", "call it as a local module")
+            return _not_here("absolute path", "use a local path that starts with `./` or `../`")
         case _:
             assert_never(source.getter)
 
 
 def _not_here(why: str, hint: str) -> Unresolved:
-    return Unresolved(reason=f"it cannot be resolved here: {why}", hint=hint)
+    return Unresolved(reason=f"Lockwarden does not query {why} sources", hint=hint)
 
 
 def pinned_archive(source: str, digest: str) -> str:

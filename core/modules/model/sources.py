@@ -59,23 +59,20 @@ def _detected(text: str) -> str:
     if ".googleapis.com/" in text:
         parts = cleaned(text).split("/")
         if len(parts) < 5:
-            raise DetectionProblem("it is not a valid GCS URL")
+            raise DetectionProblem("not a valid GCS URL")
         return f"gcs::https://www.googleapis.com/storage/{'/'.join(parts[2:])}"
     if ".amazonaws.com/" in text:
         return _s3(text)
     if text.startswith("/"):
         return f"file://{text}"
-    raise DetectionProblem(
-        "no kind of source looks like it: a module in a folder begins with ./ or ../, one of a registry has three or"
-        " four parts, and the others are URLs"
-    )
+    raise DetectionProblem("expected a local path, a registry address or a URL")
 
 
 def _github(text: str) -> str:
     address, mark, query = text.partition("?")
     parts = address.split("/")
     if len(parts) < 3:
-        raise DetectionProblem("addresses at GitHub look like github.com/username/repository")
+        raise DetectionProblem("expected github.com/OWNER/REPOSITORY")
     repository, hash_, fragment = "/".join(parts[:3]).partition("#")
     suffix = "" if repository.endswith(".git") else ".git"
     subdirectory = f"//{'/'.join(parts[3:])}" if len(parts) > 3 else ""
@@ -91,7 +88,7 @@ def _s3(text: str) -> str:
             return f"s3::https://{region}.amazonaws.com/{bucket}/{path}"
         case [bucket, "s3", region, _, _]:
             return f"s3::https://s3.{region}.amazonaws.com/{bucket}/{path}"
-    raise DetectionProblem("it is not a valid S3 URL")
+    raise DetectionProblem("not a valid S3 URL")
 
 
 LONGEST_SOURCE: Final = 8_192
@@ -100,7 +97,7 @@ LOCAL_BEGINNINGS: Final = ("./", "../", ".\\", "..\\")
 _NAME: Final = re.compile(r"[0-9A-Za-z](?:[0-9A-Za-z_-]{0,62}[0-9A-Za-z])?")
 _TARGET: Final = re.compile(r"[0-9a-z]{1,64}")
 _RESERVED: Final = frozenset({"github.com", "bitbucket.org"})
-_REGISTRY_FORM: Final = "a module of a registry looks like namespace/name/target, with the registry's host before it"
+_REGISTRY_FORM: Final = "use the format `[HOST/]NAMESPACE/NAME/PROVIDER`"
 _ARCHIVES: Final = ("tar.bz2", "tar.tbz2", "tar.gz", "tar.xz", "tgz", "txz", "zip", "bz2", "gz", "xz")
 """The formats that `init` implements, which differ from the documented list."""
 _FALSE: Final = frozenset({"0", "f", "F", "false", "False", "FALSE"})
@@ -174,12 +171,12 @@ def parse_module_source(
     """
     if len(text) > LONGEST_SOURCE:
         raise ModuleSourceError(
-            f"a source of {len(text)} characters is too long; the limit is {LONGEST_SOURCE}",
-            hint="no real address comes near it",
+            f"module source is too long: {len(text)} characters (limit: {LONGEST_SOURCE})",
+            hint="shorten the `source` address",
         )
     if text.startswith(LOCAL_BEGINNINGS):
         if versioned:
-            raise _refused(text, "a module in a folder has no version", hint="take “version” out of the call")
+            raise _refused(text, "a local module cannot have a version", hint="remove `version` from the module block")
         return LocalSource(_local(text))
     try:
         return _registry(text, default_registry)
@@ -197,48 +194,48 @@ def _local(text: str) -> str:
 def _registry(text: str, default_registry: str) -> RegistryModuleSource:
     address, subdirectory = split_subdirectory(text)
     if climbs(subdirectory):
-        raise _refused(text, "its sub-directory leads outside of the package")
+        raise _refused(text, "the subdirectory is outside the package")
     parts = address.split("/")
     if len(parts) not in {3, 4}:
-        raise _refused(text, "it is no registry's address, and only those have versions", hint=_REGISTRY_FORM)
+        raise _refused(text, "`version` requires a registry address", hint=_REGISTRY_FORM)
     hostname = parts[0] if len(parts) == 4 else default_registry
     try:
         host = Hostname.parse(hostname)
     except InvalidAddressError as error:
-        raise _refused(text, "what stands before its first slash is no registry's host", hint=_REGISTRY_FORM) from error
+        raise _refused(text, "invalid registry hostname", hint=_REGISTRY_FORM) from error
     if "." not in host.ascii:
-        raise _refused(text, "a registry's host has a dot in its name", hint=_REGISTRY_FORM)
+        raise _refused(text, "the registry hostname must contain a dot", hint=_REGISTRY_FORM)
     if host.ascii in _RESERVED:
-        raise _refused(text, f"{host} is no module registry", hint="leave “version” out to fetch it by git")
+        raise _refused(text, f"{host} is not a module registry", hint="remove `version` to fetch the module with Git")
     namespace, name, target = parts[-3:]
-    for label, part, grammar in (("namespace", namespace, _NAME), ("name", name, _NAME), ("target", target, _TARGET)):
+    for label, part, grammar in (("namespace", namespace, _NAME), ("name", name, _NAME), ("provider", target, _TARGET)):
         if not grammar.fullmatch(part):
-            raise _refused(text, f"its {label} is none that a registry has", hint=_REGISTRY_FORM)
+            raise _refused(text, f"invalid {label} in the registry address", hint=_REGISTRY_FORM)
     return RegistryModuleSource(host=host, namespace=namespace, name=name, target=target, subdirectory=subdirectory)
 
 
 def _remote(text: str) -> RemoteSource:
     address, subdirectory = split_subdirectory(text)
     if climbs(subdirectory):
-        raise _refused(text, "its sub-directory leads outside of the package")
+        raise _refused(text, "the subdirectory is outside the package")
     try:
         expanded = whole_address(address)
     except DetectionProblem as problem:
-        raise _refused(text, str(problem), hint="a module in a folder begins with ./ or ../") from problem
+        raise _refused(text, str(problem), hint="for a local module, start the path with `./` or `../`") from problem
     expanded, inner = split_subdirectory(expanded)
     if inner:
         subdirectory = cleaned(f"{inner}/{subdirectory}") if subdirectory else inner
     if climbs(subdirectory):
-        raise _refused(text, "its sub-directory leads outside of the package")
+        raise _refused(text, "the subdirectory is outside the package")
     forced, rest = forced_getter(expanded)
     url = read_url(rest)
     if url is None:
-        raise _refused(text, "it cannot be read as a URL")
+        raise _refused(text, "not a valid URL")
     try:
         getter = Getter(forced or url.scheme)
     except ValueError:
         supported = ", ".join(Getter)
-        raise _refused(text, "nothing fetches sources of this scheme", hint=f"there are {supported}") from None
+        raise _refused(text, "unsupported scheme", hint=f"use one of: {supported}") from None
     return RemoteSource(
         getter=getter, url=url, subdirectory=subdirectory, asks_bitbucket=address.startswith("bitbucket.org/")
     )
@@ -249,4 +246,4 @@ def climbs(subdirectory: str) -> bool:
 
 
 def _refused(text: str, why: str, *, hint: str = "") -> ModuleSourceError:
-    return ModuleSourceError(f"“{redacted_source(text)}” is not the source of a module: {why}", hint=hint)
+    return ModuleSourceError(f"invalid module source “{redacted_source(text)}”: {why}", hint=hint)

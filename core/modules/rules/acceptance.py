@@ -24,7 +24,7 @@ _IN_THE_WAY: Final = frozenset(
 )
 """Findings that accepting the module would not fix."""
 _ALARMS: Final = frozenset({ProblemCode.MODULE_MOVED, ProblemCode.MODULE_CHANGED})
-_NEITHER: Final = "it is neither installed nor known what it means today"
+_NEITHER: Final = "the module is not installed and its source could not be resolved"
 
 
 def is_lockable(listed: ListedCall) -> bool:
@@ -34,13 +34,13 @@ def is_lockable(listed: ListedCall) -> bool:
 def why_not_locked(listed: ListedCall, tree: Mapping[str, str] | str | None, revision: str) -> str:
     """Return why the module cannot be locked, or an empty string."""
     if listed.classified.secrets:
-        return "its address holds what may be a secret, and the file would hold it too"
+        return "the source may contain a secret, which would be copied into the module lock"
     if not listed.call.source.isprintable():
-        return "its source has characters that nobody can see"
+        return "the source contains non-printable characters"
     if isinstance(tree, str):
-        return f"what is installed cannot be hashed: {tree}"
+        return f"cannot hash the installed module: {tree}"
     if tree is not None and len(tree) > MAX_FILES:
-        return f"it has more than {MAX_FILES} files"
+        return f"the module has more than {MAX_FILES} files"
     if not tree and not revision:
         return _NEITHER
     return ""
@@ -49,13 +49,13 @@ def why_not_locked(listed: ListedCall, tree: Mapping[str, str] | str | None, rev
 def why_not_accepted(listed: ListedCall) -> str:
     """Return why the call cannot be accepted in the TUI, or an empty string."""
     if not is_lockable(listed):
-        return f"{listed.classified.reason}, so that there is nothing to accept"
+        return f"nothing to accept: {listed.classified.reason}"
     findings = findings_of(listed)
     blocker = next((finding for finding in findings if finding.code in _IN_THE_WAY), None)
     if blocker is not None:
-        return f"{blocker.message}; no acceptance changes that"
+        return f"{blocker.message}. Accepting the module would not fix this"
     if listed.resolution is None:
-        return Hint("nobody asked what its source means today", Action.QUERY_MODULES)
+        return Hint("the source has not been resolved yet", Action.QUERY_MODULES)
     is_resolved = isinstance(listed.resolution, Resolved)
     if not is_resolved and listed.installed is not InstalledState.INSTALLED:
         return _NEITHER
@@ -63,9 +63,9 @@ def why_not_accepted(listed: ListedCall) -> str:
     if entry is None:
         return ""
     if entry.revision and not is_resolved:
-        return "what its source means today is not known, and its entry has a revision"
+        return "the source could not be resolved, so its locked revision cannot be checked"
     differs = any(finding.code in _ALARMS or finding.code is ProblemCode.MODULE_NOT_COMPARED for finding in findings)
-    return "" if differs or (is_resolved and not entry.revision) else "it is accepted as it is"
+    return "" if differs or (is_resolved and not entry.revision) else "the module is already accepted"
 
 
 def accepted_in_bulk(listed: ListedCall) -> bool:

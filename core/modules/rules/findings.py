@@ -20,17 +20,17 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _ELSEWHERE: Final = (
-    "give git, .netrc or the CLI configuration the secret, take it out of the source, and have it replaced: whoever"
-    " can read the file has it"
+    "rotate the secret, and move it from `source` to a Git credential helper, .netrc or the CLI configuration"
 )
-_AGAIN: Final = "tofu init installs it anew"
+_AGAIN: Final = "run `terraform init` or `tofu init` to reinstall the module"
 _MOVED: Final = Hint(
-    "find out who moved it and why; to accept it, remove its block from the module lock and lock again",
+    "find out why the source changed. To accept it, remove its entry from .lockwarden/modules.hcl and run "
+    "`lockwarden modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
 _RELOCKED: Final = Hint(
-    "find out who moved it and why, and read what is new with lockwarden modules --diff; whoever may merge it past the"
-    " check accepts it",
+    "find out why the source changed, and review it with `lockwarden modules --diff`. To accept it, a "
+    "maintainer must merge despite this check",
     Action.DIFF_MODULE,
 )
 
@@ -57,7 +57,7 @@ def _findings(listed: ListedCall) -> Iterator[ModuleFinding]:
         yield ModuleFinding(
             code=ProblemCode.MODULE_ABSENT if failure.absent else ProblemCode.MODULE_UNRESOLVED,
             severity=Severity.ERROR if failure.absent else Severity.WARNING,
-            message=f"what it means today is not known: {failure.reason}",
+            message=f"cannot resolve the module source: {failure.reason}",
             hint=failure.hint,
         )
     if listed.lock_change is not None:
@@ -73,29 +73,29 @@ def _of_source(found: Classified) -> Iterator[ModuleFinding]:
         yield ModuleFinding(
             code=ProblemCode.MODULE_REFUSED,
             severity=Severity.ERROR,
-            message=f"the client does not install it: {found.reason}",
-            hint="correct the call",
+            message=f"`init` would reject this module: {found.reason}",
+            hint="fix the module block",
         )
     if found.secrets:
         yield ModuleFinding(
             code=ProblemCode.MODULE_SECRET,
             severity=Severity.ERROR,
-            message=f"its address holds what may be a secret: {', '.join(found.secrets)}",
+            message=f"the module source may contain a secret: {', '.join(found.secrets)}",
             hint=_ELSEWHERE,
         )
     if found.unverifiable_transport:
         yield ModuleFinding(
             code=ProblemCode.MODULE_TRANSPORT,
             severity=Severity.ERROR,
-            message=f"nobody can tell where it comes from: {found.unverifiable_transport}",
-            hint="fetch it by https or ssh, or call it as a local module",
+            message=f"the module's origin cannot be verified: {found.unverifiable_transport}",
+            hint="use HTTPS, SSH or a relative local path",
         )
     if found.pinning is Pinning.UNKNOWN:
         yield ModuleFinding(
             code=ProblemCode.MODULE_UNKNOWN,
             severity=Severity.WARNING,
-            message=f"what it installs is not known: {found.reason}",
-            hint="write the source and the version as plain texts",
+            message=f"cannot determine which module will be installed: {found.reason}",
+            hint="use literal strings for `source` and `version`",
         )
 
 
@@ -104,14 +104,14 @@ def _of_copy(listed: ListedCall) -> Iterator[ModuleFinding]:
         yield ModuleFinding(
             code=ProblemCode.MODULE_MISSING,
             severity=Severity.ERROR,
-            message=f"it is only listed as installed: there is no folder {listed.folder}",
+            message=f"the module is listed as installed, but directory {listed.folder} does not exist",
             hint=_AGAIN,
         )
     if listed.installed is InstalledState.OTHER_SOURCE:
         yield ModuleFinding(
             code=ProblemCode.MODULE_OTHER_SOURCE,
             severity=Severity.WARNING,
-            message=f"what lies in {listed.folder} was installed from another source, so it was not looked into",
+            message=f"{listed.folder} was installed from a different source and was not checked",
             hint=_AGAIN,
         )
 
@@ -123,8 +123,8 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
             yield ModuleFinding(
                 code=ProblemCode.MODULE_NOT_LOCKED,
                 severity=Severity.ERROR,
-                message="the module lock has no entry for its source",
-                hint=Hint("when you have looked at it, lockwarden modules --lock adds one", Action.LOCK_MODULE),
+                message="this source is not in the module lock",
+                hint=Hint("review the module, then run `lockwarden modules --lock`", Action.LOCK_MODULE),
             )
         return
     relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.counts
@@ -132,23 +132,24 @@ def _against_lock(listed: ListedCall, held: HeldAgainst) -> Iterator[ModuleFindi
         yield ModuleFinding(
             code=ProblemCode.MODULE_MOVED,
             severity=Severity.ERROR,
-            message=f"its source means something else: {entry.revision} when it was locked, {resolution.revision} today",
+            message=f"the module source has moved: locked at {entry.revision}, now resolves to {resolution.revision}",
             hint=_MOVED,
         )
     if held.differences:
         yield ModuleFinding(
             code=ProblemCode.MODULE_CHANGED,
             severity=Severity.ERROR,
-            message=f"what is installed is not what was locked: {'; '.join(held.differences)}",
-            hint=f"remove {listed.folder} and install it anew; if that changes nothing, its source has other files now",
+            message=f"the installed files do not match the module lock: {'; '.join(held.differences)}",
+            hint=f"delete {listed.folder} and run `init` again. If the mismatch remains, the upstream files have "
+            "changed",
         )
     if held.open:
         yield ModuleFinding(
             code=ProblemCode.MODULE_NOT_COMPARED,
             severity=Severity.WARNING,
-            message=f"what is installed was not held against the module lock: {held.open}",
+            message=f"the installed files were not compared with the module lock: {held.open}",
             hint=Hint(
-                "remove its block from the module lock, install the module, and lock again",
+                "remove the entry from .lockwarden/modules.hcl, run `init`, then run `lockwarden modules --lock`",
                 Action.INSTALL_AND_LOCK_MODULE,
             ),
         )
@@ -164,8 +165,8 @@ def _of_change(listed: ListedCall, change: LockChange) -> ModuleFinding:
         return ModuleFinding(
             code=ProblemCode.MODULE_UNLOCKED,
             severity=severity,
-            message="this change takes its source out of the module lock, and the call stays",
-            hint="leave the entry in, or take out the call as well",
+            message="this change removes the module lock entry for a source that is still in use",
+            hint="restore the entry, or remove the module block too",
         )
     return relocked(change, current_revision)
 
@@ -175,19 +176,18 @@ def relocked(change: LockChange, today: str = "") -> ModuleFinding:
     before, after = change.before, change.after
     moved = before is not None and after is not None and today not in {"", before.revision}
     if moved and after is not None and today == after.revision:
-        detail = "it was moved, and its new digest comes with this change: "
+        detail = ". The source has moved to the new revision"
     elif moved:
-        detail = f"neither is what it means today, {today}: "
+        detail = f". The source resolves to neither revision, but to {today}"
     elif today and after is not None and today != after.revision:
-        detail = "it still means what the base has: "
+        detail = ". The source still resolves to the old revision"
     else:
         detail = ""
-    qualifier = "in another spelling, the source is" if change.respelled else "the source is"
+    qualifier = " (written differently in the base)" if change.respelled else ""
     return ModuleFinding(
         code=ProblemCode.MODULE_RELOCKED,
         severity=Severity.NOTE if change.counts else Severity.ERROR,
-        message=f"{qualifier} the one that the base has, and this change locks it as something else: {detail}"
-        f"{change.difference}",
+        message=f"this change locks the same source{qualifier} to different content: {change.difference}{detail}",
         hint=_RELOCKED,
     )
 
@@ -196,60 +196,62 @@ def _of_added(revision: str, today: str, files: FilesOfEntry) -> ModuleFinding:
     wrong_revision = revision and today and revision != today
     if wrong_revision or files is FilesOfEntry.OTHERS:
         detail = (
-            f"{revision}, and it means {today} today" if wrong_revision else "files that are not those of its package"
+            f"it locks {revision}, but the source resolves to {today}"
+            if wrong_revision
+            else "the locked files differ from the upstream package"
         )
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_FALSE,
             severity=Severity.ERROR,
-            message=f"what this change locks for its source is not true: {detail}",
+            message=f"the new module lock entry does not match its source: {detail}",
             hint=Hint(
-                "remove the block, install the module anew, lock again, and look at what differs",
+                "remove the entry, reinstall the module, run `lockwarden modules --lock` and review the diff",
                 Action.REINSTALL_MODULE,
             ),
         )
     if not today or not revision or files is FilesOfEntry.OPEN:
-        detail = "what it means today is not known"
+        detail = "the source could not be resolved"
         if today:
-            detail = f"its files could not be held against its package, {revision}"
+            detail = f"its files could not be compared with the package at {revision}"
         if today and not revision:
-            detail = f"it names no revision, and its source means {today} today"
+            detail = f"it has no revision (the source resolves to {today})"
         return ModuleFinding(
             code=ProblemCode.MODULE_LOCK_UNCHECKED,
             severity=Severity.WARNING,
-            message=f"this change locks its source, and whether that is true is not known: {detail}",
+            message=f"the new module lock entry was not verified: {detail}",
             hint=Hint(
-                "lock it where its source answers: lockwarden modules --lock writes down what it means",
+                "recreate the entry with `lockwarden modules --lock` on a machine that can reach the source",
                 Action.LOCK_MODULE_REVISION,
             ),
         )
     return ModuleFinding(
         code=ProblemCode.MODULE_LOCK_ADDED,
         severity=Severity.NOTE,
-        message=f"this change locks its source as {revision}, which is what it means today",
-        hint="look at the module before you accept the change",
+        message=f"this change locks the source at its current revision, {revision}",
+        hint="review the module before merging",
     )
 
 
 def _compared(listed: ListedCall, found: CopyComparison) -> Iterator[ModuleFinding]:
     differences = "; ".join(found.differences)
-    reinstall_hint = f"remove {listed.folder} and install it anew"
+    reinstall_hint = f"delete {listed.folder} and run `init` again"
     match found.state:
         case CopyState.EQUAL:
             return
         case CopyState.CHANGED:
             code, severity = ProblemCode.MODULE_CHANGED, Severity.ERROR
-            message, hint = f"what is installed was changed here: {differences}", reinstall_hint
+            message, hint = f"the installed module was modified locally: {differences}", reinstall_hint
         case CopyState.DIFFERENT:
             code, severity = ProblemCode.MODULE_DIFFERENT, Severity.ERROR
-            message = f"what is installed is not what its source gives today: {differences}"
-            hint = f"{reinstall_hint}; whether it was changed here, or its source moved, nobody wrote down"
+            message = f"the installed module differs from the upstream package: {differences}"
+            hint = f"{reinstall_hint}. The installed revision is unknown, so the change may be local or upstream"
         case CopyState.OTHER_REVISION:
             code, severity = ProblemCode.MODULE_OTHER_REVISION, Severity.ERROR
-            message, hint = f"what is installed is of another revision: {found.reason}", _MOVED
+            message, hint = f"module revision mismatch: {found.reason}", _MOVED
         case CopyState.UNKNOWN:
             code, severity = ProblemCode.MODULE_NOT_COMPARED, Severity.WARNING
-            message = f"what is installed was not held against the package of its source: {found.reason}"
-            hint = "ask again when it answers"
+            message = f"the installed module was not compared with the upstream package: {found.reason}"
+            hint = "try again when the source is reachable"
         case _:
             assert_never(found.state)
     yield ModuleFinding(code=code, severity=severity, message=message, hint=hint)

@@ -23,24 +23,24 @@ def why_not_pinned(listed: ListedCall) -> str:
     """
     classification, resolution = listed.classified, listed.resolution
     if classification.pinning is Pinning.LOCAL:
-        return "it is part of the package that calls it"
+        return "the module is part of the calling package"
     if classification.pinning is Pinning.IMMUTABLE:
-        return "its source cannot mean anything else as it is"
+        return "the source is already pinned"
     if classification.pinning in {Pinning.UNKNOWN, Pinning.REFUSED}:
         return classification.reason
     if not listed.own:
-        return "it stands in an installed module, which the client would replace"
+        return "the call is inside a downloaded module, which `init` would overwrite"
     if resolution is None:
-        return Hint("nobody asked what its source means today", Action.QUERY_MODULES)
+        return Hint("the source has not been resolved yet", Action.QUERY_MODULES)
     if isinstance(resolution, Unresolved):
-        return f"what its source means today is not known: {resolution.reason}"
+        return f"cannot resolve the module source: {resolution.reason}"
     entry = None if listed.held_against is None else listed.held_against.entry
     if entry is not None and entry.revision and entry.revision != resolution.revision:
-        return "its source means something else than what was accepted; look at that first"
+        return "the source has moved since it was locked. Review that change first"
     if not resolution.pinned and classification.kind == "registry":
-        return "the version of a registry is only a name; call what it leads to to pin it"
+        return "a registry version is always mutable. Use the underlying Git or archive URL instead"
     if not resolution.pinned:
-        return "its source cannot be written so that it means this and nothing else"
+        return "this source has no immutable form"
     if listed.call.span is None:
-        return "its source is no plain text"
+        return "`source` is not a literal string"
     return ""

@@ -55,8 +55,8 @@ def _of_uncalled(changes: Iterable[LockChange]) -> Iterator[tuple[int, LockChang
             finding = ModuleFinding(
                 code=ProblemCode.MODULE_LOCK_UNCHECKED,
                 severity=Severity.NOTE if change.counts else Severity.WARNING,
-                message="this change locks a source of which no call was looked at, so nobody asked what it means",
-                hint="take the block out, or look at all configurations with --recursive",
+                message="the new module lock entry was not verified because no checked configuration uses its source",
+                hint="remove the entry, or check all configurations with `--recursive`",
             )
             yield line, change, finding
 

@@ -24,21 +24,21 @@ from lockwarden.core.reports.catalog.verdicts import JUDGEMENT
 from lockwarden.core.values.problem_codes import ProblemCode
 
 SUBJECTS: Final[Mapping[str, Mapping[ProblemCode, Meaning]]] = {
-    "Verdicts, changes and what is known across sources": JUDGEMENT,
-    "Policy, approvals and the lock file on disk": STANDARDS,
-    "What the clients refuse in a lock file": LOCK_FILES,
+    "Verdicts, changes and source comparisons": JUDGEMENT,
+    "Policy, approvals and file access": STANDARDS,
+    "Lock file syntax": LOCK_FILES,
     "Origin registries": REGISTRY,
     "Signatures": SIGNATURES,
-    "Signatures beside GPG's": OTHER_SIGNATURES,
-    "Network mirrors and folders": MIRRORS,
+    "Non-GPG signatures": OTHER_SIGNATURES,
+    "Network and filesystem mirrors": MIRRORS,
     "OCI registries": OCI,
     "Packages": PACKAGES,
     "Archives": ARCHIVES,
-    "Connections, answers and limits": NETWORK,
+    "Connections, responses and limits": NETWORK,
     "Credentials": CREDENTIALS,
     "Modules": MODULES,
-    "Metadata files of registries": REGISTRY_METADATA,
-    "Repositories of an organisation": ORGANISATIONS,
+    "Registry metadata": REGISTRY_METADATA,
+    "Organisation audits": ORGANISATIONS,
 }
 """Descriptions by category, in documentation order. Every code appears once."""
 _ALL: Final[Mapping[ProblemCode, Meaning]] = {

@@ -9,78 +9,75 @@ from lockwarden.core.reports.catalog.description import Meaning
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
-_NOTE: Final = (
-    "A note where no rule of the policy names a signer for the provider, or where one that it names has signed the same"
-    " document."
-)
-_ASK: Final = "Ask whoever signs these packages, by another way than the registry."
+_NOTE: Final = "A note if the policy lists no signer for the provider, or if a listed signer also signed the document."
+_ASK: Final = "Contact the signer through a channel other than the registry, and ask for a new signature."
 
 OTHER_SIGNATURES: Final[Mapping[ProblemCode, Meaning]] = {
     ProblemCode.SIGNATURES_UNASKED: Meaning(
-        "signatures not asked for",
-        "A place where signatures can be could not be looked at, or listed something wrongly.",
-        "Ask again when the registry answers. Nothing is unsigned because nobody could look.",
+        "signature lookup failed",
+        "A signature lookup failed or returned invalid data. This does not mean that the release is unsigned.",
+        "Run the check again when the registry is available.",
         severity=Severity.WARNING,
         otherwise=_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_UNKNOWN: Meaning(
-        "signed by a key that no policy names",
-        "A signature was made by no key that the policy names, as far as can be told. It counts for nothing.",
-        "Get the key from its owner, by another way than the registry, and name it in the policy.",
+        "signer not in policy",
+        "The signature does not match any key in the policy and was ignored.",
+        "To trust the key, get it from its owner through a channel other than the registry, and add it to the policy.",
         severity=Severity.NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_BAD: Meaning(
-        "bad signature beside GPG's",
-        "A signature fails under the very key that it names: what it lies beside is not what that key signed.",
-        "Do not use the release before that is explained.",
+        "bad non-GPG signature",
+        "The signature does not verify with the key that it identifies, so the content is not what was signed.",
+        "Do not use the release until the publisher has explained the mismatch.",
         severity=Severity.ERROR,
         otherwise=_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_MALFORMED: Meaning(
         "malformed signature",
-        "A signature, its bundle or what it signs is not written as its format says.",
+        "The signature, its bundle or its payload cannot be parsed.",
         _ASK,
         severity=Severity.ERROR,
         otherwise=_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_UNSUPPORTED: Meaning(
         "unsupported signature",
-        "A signature is of a kind that is not checked here, so that nothing is known of it.",
-        "Ask whoever signs for a signature that can be checked here, or install what the message names.",
+        "Lockwarden cannot verify this type of signature.",
+        "Install the dependency given in the message, or ask the publisher for a supported signature.",
         severity=Severity.WARNING,
         otherwise=_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_OF_SOMETHING_ELSE: Meaning(
-        "signature of something else",
-        "A signature is right, and what it signs is another document, or no signature of one.",
+        "signature for different content",
+        "The signature is valid but does not cover this document.",
         _ASK,
         severity=Severity.ERROR,
         otherwise=_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_KEY_NOT_VALID: Meaning(
         "key not valid",
-        "A signature is by a key whose time is over or has not come, or that was revoked.",
-        "Ask for a signature by the current key, and name that in the policy.",
+        "The signing key is expired, revoked or not yet valid.",
+        "Ask the publisher to sign with a current key, and add that key to the policy.",
         severity=Severity.ERROR,
         otherwise=_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_CERTIFICATE: Meaning(
         "certificate not valid at signing",
-        "No proven time of the signature lies within the life of its certificate.",
+        "The signature has no verified timestamp within its certificate's validity period.",
         _ASK,
         severity=Severity.ERROR,
         otherwise=_NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_IDENTITY: Meaning(
-        "another identity",
-        "A signature is right, and by an identity that the policy does not name for the provider.",
-        "Compare it with the one that the policy names, letter by letter.",
+        "identity not in policy",
+        "The signature is valid, but the policy does not list its identity for this provider.",
+        "Compare the signature's issuer and subject with those in the policy.",
         severity=Severity.NOTE,
     ),
     ProblemCode.OTHER_SIGNATURE_LOG: Meaning(
-        "no proof of a log",
-        "A signature has no proof that a log of the trusted root holds it, so that its time is not proven either.",
-        "Ask whoever signs for the proof, or take a newer trusted root.",
+        "no transparency log proof",
+        "The signature has no proof of inclusion in a trusted transparency log, so its signing time is unverified.",
+        "Ask the publisher for an inclusion proof, or update the trusted root.",
         severity=Severity.WARNING,
         otherwise=_NOTE,
     ),

@@ -31,8 +31,8 @@ from lockwarden.core.reports.model.json_values import (
 from lockwarden.core.values.signing_keys import SignatureState
 
 OsArch = Annotated[str, Meta(description="OS_ARCH.")]
-Vouches = Annotated[bool, Meta(description="Whether it counts by itself.")]
-Refused = Annotated[str, Meta(description="Why it does not count; empty when nothing speaks against it.")]
+Vouches = Annotated[bool, Meta(description="Whether this observation alone confirms the hash.")]
+Refused = Annotated[str, Meta(description="Why the observation was rejected, or an empty string.")]
 
 
 class SignedByJson(Struct, frozen=True, kw_only=True, tag_field="kind", tag=ObservationKind.SIGNED_BY.value):
@@ -169,7 +169,7 @@ ObservationJson = Annotated[
     | ListedByMirrorJson
     | ComputedLocallyJson
     | SignedOtherwiseJson,
-    Meta(description="One thing seen about one hash, with its evidence."),
+    Meta(description="One piece of evidence about a hash."),
 ]
 
 

@@ -82,8 +82,8 @@ class SignedOtherwiseJson(
     source: SourceId
     signature: OtherSignatureJson
     platform: Annotated[str, Meta(description="OS_ARCH.")] | None
-    vouches: Annotated[bool, Meta(description="Whether it counts by itself.")]
-    refused: Annotated[str, Meta(description="Why it does not count; empty when nothing speaks against it.")]
+    vouches: Annotated[bool, Meta(description="Whether this observation alone confirms the hash.")]
+    refused: Annotated[str, Meta(description="Why the observation was rejected, or an empty string.")]
 
     @classmethod
     def of(cls, seen: OtherSignature) -> Self:

@@ -21,7 +21,7 @@ def module_headlines(review: ModuleReview) -> Iterator[str]:
     for listing in review.listings:
         yield f"modules of {listing.path}: {listing_headline(listing)}"
     if not review.listings:
-        yield "modules: there is no configuration"
+        yield "modules: no configuration found"
 
 
 def module_sections(review: ModuleReview, *, every_call: bool) -> Iterator[str]:
@@ -29,7 +29,7 @@ def module_sections(review: ModuleReview, *, every_call: bool) -> Iterator[str]:
     for lock in review.locks:
         findings = loudest_modules_first(findings_of_lock(lock))
         if findings:
-            yield from ("", f"Entries of {lock.path} that no call has which was looked at")
+            yield from ("", f"Entries in {lock.path} not used by any checked configuration")
             yield from (line for finding in findings for line in module_finding_lines(finding))
     for listing in review.listings:
         findings = findings_of_listing(listing)
@@ -37,7 +37,7 @@ def module_sections(review: ModuleReview, *, every_call: bool) -> Iterator[str]:
             yield from ("", f"Modules of {listing.path}")
             yield from (line for finding in findings for line in module_finding_lines(finding))
     if every_call:
-        yield from ("", "Every module call")
+        yield from ("", "All module calls")
         yield from (f"  {line}" for line in module_lines(review.listings))
 
 

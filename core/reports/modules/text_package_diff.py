@@ -26,20 +26,20 @@ def diff_lines(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
         yield ""
         yield f"{call.path}:{call.line}  {call_name(diff.listed)}  {redacted_source(call.source)}"
         if isinstance(diff.diff, Unresolved):
-            yield f"  ? what is new in it is not known: {diff.diff.reason}"
+            yield f"  ? diff unavailable: {diff.diff.reason}"
             yield f"    → {diff.diff.hint}"
         else:
             yield from package_lines(diff.diff)
     if not count:
         yield ""
-        yield "No source that is known to mean something else than what was locked"
+        yield "No resolved module source differs from its locked revision"
 
 
 def package_lines(diff: PackageDiff) -> Iterator[str]:
     yield f"  - {diff.before}"
     yield f"  + {diff.after}"
     total = len(diff.files) + diff.left_out
-    yield f"  {total} file{'s'[: total != 1]} differ{'s'[: total == 1]}, {diff.alike} alike"
+    yield f"  {total} file{'s'[: total != 1]} differ{'s'[: total == 1]}, {diff.alike} unchanged"
     for file in diff.files:
         yield from _of_file(file)
     if diff.left_out:
@@ -72,7 +72,7 @@ def _program(file: FileDiff) -> str:
         for package_file in (file.before, file.after)
         if package_file is not None and package_file.program
     )
-    return f" (the program, {' → '.join(formats)})" if formats else ""
+    return f" (executable, {' → '.join(formats)})" if formats else ""
 
 
 def modes_words(file: FileDiff) -> str:
