@@ -64,8 +64,10 @@ def held_modules(
         finder.opened,
     )
     self_approval = {
-        os.path.normpath(os.path.dirname(lock_file.path)): _lets_count(lock_file.standards) for lock_file in loaded
-    }  # noqa: PTH120
+        # Keyed by directory, in the same form as `listing.path`.
+        os.path.normpath(os.path.dirname(lock_file.path)): _lets_count(lock_file.standards)  # noqa: PTH120
+        for lock_file in loaded
+    }
     cache: dict[object, FoundLock] = {}
     locks: dict[Path, FoundLock] = {}
     compared_listings = []

@@ -92,10 +92,7 @@ class MetadataFile:
         )
         detail = ""
         if 1 < trailing_unfilled < len(coverage):
-            detail = (
-                f". None is filled in from {versions[-trailing_unfilled].version} downwards, which suggests an unfinished "
-                "backfill"
-            )
+            detail = f". A backfill may have stopped at {versions[-trailing_unfilled].version}"
         yield MetadataFinding(
             code=ProblemCode.METADATA_UNFILLED,
             severity=Severity.WARNING,
