@@ -65,7 +65,7 @@ def _list_decisions(result: RunResult, names: ProviderNames) -> Iterator[Item]:
 
             for provider, row, decision in unwritten(review):
                 release = f"{names[provider.address]} {provider.entry.version}"
-                yield Item(f"{decision} {row.hash} for {release} in {review.lock_file.path}")
+                yield Item(f"{decision} `{row.hash}` for {release} in {review.lock_file.path}")
 
 
 def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: bool) -> Iterator[Item]:

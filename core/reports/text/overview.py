@@ -66,7 +66,8 @@ def build_overview(result: RunResult, names: ProviderNames, *, verbose: bool) ->
 
 def _summarize_file(file: FileResult) -> Item:
     if file.review is None:
-        return Item(file.path, (file.checked or "cannot be read",), EXIT_MARKS[file.exit_code])
+        codes = ", ".join(dict.fromkeys(problem.code for problem in file.problems))
+        return Item(file.path, (file.checked or f"cannot be read [{codes}]",), EXIT_MARKS[file.exit_code])
     providers = file.review.providers
     counts = {**file.review.counts, Verdict.OFFERED: 0}
     verdicts = ", ".join(verdict_counts(counts, sum(provider.approved for provider in providers)))
