@@ -6,6 +6,7 @@ Each command imports its implementation when it runs, which keeps `--help`, `--v
 from __future__ import annotations
 
 import os
+import re
 import shlex
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
@@ -44,6 +45,8 @@ class _PathOrCommand(click.Group):
             args = ["."]
         elif args == ["version"] and not os.path.lexists("version"):
             args = ["--version"]
+        elif args and re.match(r"-[a-z][a-z-]+=", args[0]):
+            args = ["--", *args]  # Otherwise any "h" in a Terraform-style option is parsed as -h.
         return super().parse_args(ctx, args)
 
     def resolve_command(

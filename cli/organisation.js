@@ -1,31 +1,31 @@
 "use strict";
-// Makes the tables sort and filter. Without it they are whole all the same. Texts are only ever read and compared.
+// Adds optional sorting and filtering to the tables. Cell text is never interpreted as HTML.
 (() => {
-  const texts = new Intl.Collator("en", { numeric: true, sensitivity: "base" });
+  const collator = new Intl.Collator("en", { numeric: true, sensitivity: "base" });
 
   const make = (name, attributes, ...children) => {
-    const made = document.createElement(name);
-    for (const [key, value] of Object.entries(attributes)) made.setAttribute(key, value);
-    made.append(...children);
-    return made;
+    const element = document.createElement(name);
+    for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
+    element.append(...children);
+    return element;
   };
 
   const controls = new Map();
 
-  const equip = (table, place) => {
+  const addControls = (table, index) => {
     const body = table.tBodies[0];
     const heads = [...table.tHead.rows[0].cells];
     const rows = [...body.rows].map((row) => ({ row, tags: (row.dataset.tags || "").split(" "), text: "" }));
     const name = table.dataset.name;
 
-    const input = make("input", { type: "search", id: `filter-${place}`, autocomplete: "off" });
+    const input = make("input", { type: "search", id: `filter-${index}`, autocomplete: "off" });
     const tools = make("div", { class: "tools" }, make("label", { for: input.id }, `Filter ${name}`, input));
     let select = null;
     if (table.dataset.choices) {
-      select = make("select", { id: `show-${place}` }, make("option", { value: "" }, "Everything"));
+      select = make("select", { id: `show-${index}` }, make("option", { value: "" }, "Everything"));
       for (const choice of table.dataset.choices.split("|")) {
         const [tag, words] = choice.split("=");
-        const count = rows.filter((each) => each.tags.includes(tag)).length;
+        const count = rows.filter((entry) => entry.tags.includes(tag)).length;
         if (count) select.append(make("option", { value: tag }, `${words} (${count})`));
       }
       tools.append(make("label", { for: select.id }, "Show", select));
@@ -37,13 +37,13 @@
       const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
       const tag = select ? select.value : "";
       let count = 0;
-      for (const each of rows) {
-        each.text = each.text || each.row.textContent.toLowerCase();
-        const fits = (!tag || each.tags.includes(tag)) && words.every((word) => each.text.includes(word));
-        each.row.hidden = !fits;
-        count += fits ? 1 : 0;
+      for (const entry of rows) {
+        entry.text = entry.text || entry.row.textContent.toLowerCase();
+        const matches = (!tag || entry.tags.includes(tag)) && words.every((word) => entry.text.includes(word));
+        entry.row.hidden = !matches;
+        count += matches ? 1 : 0;
       }
-      shown.value = count === rows.length ? `${count} rows` : `${count} of ${rows.length} rows`;
+      shown.value = count === rows.length ? `${count} ${count === 1 ? "row" : "rows"}` : `${count} of ${rows.length} rows`;
     };
     input.addEventListener("input", filter);
     if (select) select.addEventListener("change", filter);
@@ -58,14 +58,14 @@
       return cell.dataset.sort === undefined ? cell.textContent.trim() : cell.dataset.sort;
     };
     const sort = (head, column, direction) => {
-      for (const each of heads) each.setAttribute("aria-sort", "none");
+      for (const entry of heads) entry.setAttribute("aria-sort", "none");
       if (direction) head.setAttribute("aria-sort", direction);
       const sign = direction === "descending" ? -1 : 1;
       const sorted = direction
-        ? rows.map((each) => ({ row: each.row, key: value(each.row, column) }))
-        : rows.map((each) => ({ row: each.row, key: "" }));
-      if (direction) sorted.sort((one, other) => sign * texts.compare(one.key, other.key));
-      body.append(...sorted.map((each) => each.row));
+        ? rows.map((entry) => ({ row: entry.row, key: value(entry.row, column) }))
+        : rows.map((entry) => ({ row: entry.row, key: "" }));
+      if (direction) sorted.sort((one, other) => sign * collator.compare(one.key, other.key));
+      body.append(...sorted.map((entry) => entry.row));
     };
     heads.forEach((head, column) => {
       const first = head.dataset.kind === "number" ? "descending" : "ascending";
@@ -82,9 +82,9 @@
     filter();
   };
 
-  [...document.querySelectorAll("table")].forEach(equip);
+  [...document.querySelectorAll("table")].forEach(addControls);
 
-  // A link to a row that a filter hides would lead nowhere.
+  // Clear the filter if it hides the linked row.
   const reveal = () => {
     const target = document.getElementById(location.hash.slice(1));
     const table = target && target.closest("table");

@@ -82,7 +82,10 @@ VARIABLES: Final[Definitions] = (
         "Require signatures and unexpired keys, as in OpenTofu.",
     ),
     ("GIT_AUTHOR_NAME, GIT_AUTHOR_EMAIL", "Author recorded in approvals. Overrides the Git configuration."),
-    ("GIT_CONFIG_COUNT", "Git settings from the environment. Only safe.directory entries are used."),
+    (
+        "GIT_CONFIG_COUNT",
+        "Number of `GIT_CONFIG_KEY_` and `GIT_CONFIG_VALUE_` pairs. Only `safe.directory` entries are used.",
+    ),
     (
         "GIT_CONFIG_GLOBAL, GIT_CONFIG_SYSTEM, GIT_CONFIG_NOSYSTEM",
         "Select Git's configuration files. With `--base`, they must be outside the working tree.",

@@ -74,11 +74,13 @@ def _text(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyUse]) ->
     for file in result.files:
         if file.review is None:
             yield f"{file.path}: Cannot be read"
+    if result.reviews and not audits:
+        yield "No providers are locked."
     yield from key_lines(uses, partial(trust_in_run, result.reviews))
     yield from unknown_issuer_lines(unknown_issuers(audits))
     others = signings_in_run(result.reviews)
     yield from other_lines(others)
-    if not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
+    if audits and not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
         yield from ("",) if others else ()
         yield "No GPG keys found: only origin registries publish them. Add `--source direct`."
         yield from ("", *standards_lines(result))

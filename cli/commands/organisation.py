@@ -69,7 +69,7 @@ def organisation(
     states = ready(read_all(repositories, reader), today=today, seen=SeenReleases.of_run(options, runtime))
     for state in states:
         for problem in state.problems:
-            if problem.severity is Severity.ERROR:
+            if problem.severity is Severity.ERROR and form != "text":  # The text report shows these itself.
                 complain(problem.message, hint=problem.hint, prefix=f"{state.place.name}: error: ")
     run = run_audits(to_audit(states), options, runtime)
     result = put_together(states, run, policy_files=policy.files, standards_at=trusted)

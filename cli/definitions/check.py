@@ -48,7 +48,8 @@ class _Check(Command):
 @audit_options
 @evidence_options
 @report_options
-@click.option("-v", "--verbose", is_flag=True, help="Show every hash as a table.")
+@click.option("-q", "--quiet", is_flag=True, help="Print only errors, warnings and the result.")
+@click.option("-v", "--verbose", is_flag=True, help="Also show the evidence and a table of every hash.")
 @click.option("--explain", metavar="ADDRESS", help="Show the evidence for one provider, or for module.NAME.")
 @click.option(
     "--modules",
@@ -69,6 +70,7 @@ def check(
     paths: tuple[str, ...],
     form: str,
     reports: tuple[str, ...],
+    quiet: bool,
     verbose: bool,
     explain: str | None,
     recursive: bool,
@@ -84,6 +86,8 @@ def check(
     from lockwarden.cli.commands.check import check
     from lockwarden.core.audit.options import given_options
 
+    if quiet and (verbose or explain is not None):
+        raise click.UsageError("`--quiet` cannot be combined with `--verbose` or `--explain`")
     if click.get_current_context().meta[NAMES_FOLLOW] and raw_options["base"] == "HEAD":
         from lockwarden.cli.shared.hook_base import select_hook_base
 
@@ -94,6 +98,7 @@ def check(
         form=form,
         reports=reports,
         verbose=verbose,
+        quiet=quiet,
         explain=explain,
         recursive=recursive,
         with_modules=with_modules,

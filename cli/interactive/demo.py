@@ -21,7 +21,6 @@ from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.reports.model.findings import loudest_first, provider_findings
 from lockwarden.core.reports.text.report import shown, text_report
-from lockwarden.core.review.exit_codes import in_words
 from lockwarden.core.review.review import Review
 from lockwarden.core.system.environment import clock, environment
 from lockwarden.core.values.platforms import current_platform
@@ -86,9 +85,12 @@ def _printed(world: DemoWorld, *, verbose: bool) -> int:
     loaded = replace(load(str(world.lock_file), runtime.second_reader), path=_TITLE)
     result = run_audits([loaded], options_for(world), runtime)
     if verbose:
-        show(text_report(result, every_hash=True), result)
+        show(text_report(result, every_hash=True))
+        show("\n")
     show(shown(_summarize(world, result.reviews[0])))
-    show(shown(["", f"Exit code {int(result.exit_code)}: {in_words(result.exit_code)}"]))
+    show(
+        f"\nExit code {int(result.exit_code)}: findings are expected, because the demo contains deliberate problems.\n"
+    )
     return int(result.exit_code)
 
 

@@ -95,20 +95,22 @@ def group_by_cause(findings: Iterable[SharedFinding]) -> Iterator[SharedFinding]
             # With several causes, different codes may each describe a different one.
             key = shared.address.hostname, shared.causes, shared.finding.code if len(shared.causes) > 1 else None
         groups.setdefault(key, []).append(shared)
-    for group in groups.values():
-        releases = tuple(dict.fromkeys(shared.release for shared in group))
-        yield from group if len(releases) == 1 else (_combine(group, releases),)
+    return (group[0] if len(group) == 1 else _combine(group) for group in groups.values())
 
 
-def _combine(group: Sequence[SharedFinding], releases: tuple[str, ...]) -> SharedFinding:
+def _combine(group: Sequence[SharedFinding]) -> SharedFinding:
     # The failure itself describes the cause best, followed by the reason of an unchecked hash.
     lead = max(group, key=lambda shared: (shared.finding.cause is not None, bool(shared.finding.reasons)))
+    releases = tuple(dict.fromkeys(shared.release for shared in group))
+    locations = tuple(dict.fromkeys(replace(location, line=None) for shared in group for location in shared.where))
+    if len(releases) == 1:
+        return replace(lead, where=locations)
     return replace(
         lead,
         address=None,
         version=None,
         message=lead.finding.reasons[0].text if lead.finding.reasons else lead.message,
-        where=tuple(dict.fromkeys(replace(location, line=None) for shared in group for location in shared.where)),
+        where=locations,
         releases=releases,
     )
 

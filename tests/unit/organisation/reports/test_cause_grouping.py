@@ -1,0 +1,45 @@
+"""One cause is reported once, however many releases it affects."""
+
+from __future__ import annotations
+
+import pytest
+from builders.audits import audit
+from builders.organisations import LINUX_ZH, organisation, repository, silent_origin
+from builders.run_results import locked, review_of
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.organisation.reports.html_page import html_organisation
+from lockwarden.core.organisation.reports.markdown import markdown_organisation
+from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.organisation.reports.text import text_organisation
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.problem_codes import ProblemCode
+
+OUTAGE = Cause(code=ProblemCode.SOURCE_FAILED, status=503)
+
+
+def build_tables(*causes: Cause | None) -> OrganisationTables:
+    repositories = []
+    for index, cause in enumerate(causes):
+        address = ProviderAddress.parse(f"registry.example.test/acme/p{index}")
+        source = replace(silent_origin(), cause=cause, detail=f"maintenance, request {index}")
+        review = review_of([locked(LINUX_ZH, address=address)], audit(source, address=address))
+        repositories.append(repository(f"r{index}", {"lock": review}))
+    return OrganisationTables(result=organisation(*repositories))
+
+
+def test_shared_cause_is_listed_once() -> None:
+    tables = build_tables(OUTAGE, OUTAGE, OUTAGE)
+    (group,) = tables.grouped_findings
+    assert (len(group.releases), group.labels) == (3, ("r0", "r1", "r2"))
+    assert len({finding.address for finding in tables.findings}) == 3
+    html = html_organisation(tables, style="", script="")
+    for report in (text_organisation(tables), markdown_organisation(tables), html):
+        assert report.count("maintenance") == 1
+
+
+@pytest.mark.parametrize("causes", [(OUTAGE, replace(OUTAGE, status=429)), (None, None)])
+def test_different_or_unknown_causes_stay_separate(causes: tuple[Cause | None, ...]) -> None:
+    tables = build_tables(*causes)
+    assert {finding.labels for finding in tables.grouped_findings} == {("r0",), ("r1",)}
