@@ -55,6 +55,8 @@ class ProblemCode(StrEnum):
     PLATFORM_MISSING = "platform-missing"
     INTERNATIONAL_HOST = "international-host"
     INTERNATIONAL_NAME = "international-name"
+    H1_MISSING = "h1-missing"
+    INSTALL_FAILS = "install-fails"
     ACCEPTS_ANY_PACKAGE = "accepts-any-package"
     ENTRY_READ_AS_OPENTOFUS = "entry-read-as-opentofus"
     REFUSES_EVERY_ARCHIVE = "refuses-every-archive"

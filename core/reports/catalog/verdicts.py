@@ -232,6 +232,20 @@ JUDGEMENT: Final[Mapping[ProblemCode, Meaning]] = {
         "Check that this is the provider you intended.",
         severity=Severity.NOTE,
     ),
+    ProblemCode.H1_MISSING: Meaning(
+        "missing h1 hash",
+        "The package matches a locked zh hash, but its h1 hash is not locked. With `-lockfile=readonly`, `init` cannot"
+        " add it and later commands fail. JSON reports show this under `coverage`.",
+        "Run `lockwarden lock` with `--platform` for each platform that you use.",
+        severity=Severity.WARNING,
+    ),
+    ProblemCode.INSTALL_FAILS: Meaning(
+        "provider unusable on a platform",
+        "With this lock file and source, `init` or the commands after it would fail on a requested platform. JSON"
+        " reports show this under `coverage`.",
+        "Check that the source serves the expected package, then add any missing hashes with `lockwarden lock`.",
+        severity=Severity.WARNING,
+    ),
     ProblemCode.ACCEPTS_ANY_PACKAGE: Meaning(
         "no protection",
         "The entry has no h1 or zh hash, so Terraform and OpenTofu accept any package.",

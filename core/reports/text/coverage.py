@@ -18,9 +18,9 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 _CODES: Final = {
-    Installability.FAILS: ProblemCode.PLATFORM_MISSING,
+    Installability.FAILS: ProblemCode.INSTALL_FAILS,
     Installability.ANYTHING: ProblemCode.ACCEPTS_ANY_PACKAGE,
-    Installability.NEEDS_WRITING: ProblemCode.PLATFORM_REQUIRED,
+    Installability.NEEDS_WRITING: ProblemCode.H1_MISSING,
 }
 
 
@@ -46,12 +46,12 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
             groups[_CODES[cell.standing], cell.platform, cell.reason, cell.remedy].append(source)
     for (code, platform, reason, hint), sources in groups.items():
         target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
-        message = f"{'unusable ' if code is ProblemCode.PLATFORM_MISSING else ''}on {target}: {reason}"
+        message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"
         yield Finding(code=code, severity=Severity.WARNING, message=message, hint=hint, line=entry.line)
 
 
 def coverage_lines(review: Review, provider: ProviderReview) -> Iterator[str]:
     """Yield the coverage warnings as unescaped lines."""
     for finding in iter_coverage_findings(review, provider):
-        yield f"{'✗' if finding.code is ProblemCode.PLATFORM_MISSING else '▲'} {finding.message}"
+        yield f"{'✗' if finding.code is ProblemCode.INSTALL_FAILS else '▲'} {finding.message}"
         yield f"  → {finding.hint}"
